@@ -33,6 +33,9 @@ export const TOPOLOGY_SIZE_MAX = 32 * 1024 * 1024;
 export const ARGUMENTS_LENGTH_MAX = 16 * 1024;
 export const ARGUMENTS_DEPTH_MAX = 8;
 
+/** The work of routing one message through all its exchanges: tens of milliseconds. */
+export const ROUTING_STEPS_MAX = 8_000_000;
+
 /** Policies are matched on the controller's event loop. */
 export const POLICIES_MAX = 2_000;
 export const POLICY_PATTERN_LENGTH_MAX = 1_000;

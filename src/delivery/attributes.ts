@@ -7,7 +7,9 @@
  */
 import { asBuffer } from '../base/as-buffer.js';
 import { LograftError } from '../base/errors.js';
+import { mapKey } from '../base/map-key.js';
 import type { WallMs } from '../base/units.js';
+import { BYTES_PER_STEP } from '../base/work-budget.js';
 import type { RecordHeader } from '../records/record-writer.js';
 
 export const DELIVER_AT_HEADER = 'lograft-deliver-at';
@@ -28,6 +30,7 @@ export const TIME_MS_MAX = 253_402_300_799_999;
 export const DURATION_MS_MAX = 10 * 365 * 86_400_000;
 export const ATTRIBUTE_BYTES_MAX = 256;
 const DIGITS_MAX = 20;
+const HEADER_SCANS_MAX = 16;
 
 export type Attributes = {
   readonly deliverAtMs?: WallMs | undefined;
@@ -111,6 +114,25 @@ export function lastHeader(headers: readonly RecordHeader[], name: string): Uint
 export function headerText(headers: readonly RecordHeader[], name: string): string | null {
   const value = lastHeader(headers, name);
   return value === null ? null : asBuffer(value).toString();
+}
+
+/** {@link headerText} for any number of names: after a few scans it indexes the headers. */
+export function headerReader(headers: readonly RecordHeader[]): (name: string) => string | null {
+  let scanCount = 0;
+  let index: Map<string, Uint8Array | null> | undefined;
+  return (name) => {
+    if (scanCount++ < HEADER_SCANS_MAX) return headerText(headers, name);
+    index ??= new Map(headers.map(({ key, value }) => [mapKey(key), value]));
+    const value = index.get(mapKey(name));
+    return value ? asBuffer(value).toString() : null;
+  };
+}
+
+/** The work of searching and decoding the headers once. */
+export function readStepsOf(headers: readonly RecordHeader[]): number {
+  let bytes = 0;
+  for (const { key, value } of headers) bytes += key.length + (value?.length ?? 0);
+  return headers.length + bytes / BYTES_PER_STEP;
 }
 
 function parseValue(rule: Rule, value: Uint8Array | null): number | string | undefined {

@@ -82,6 +82,7 @@ import { sendMessage } from './queues/send.js';
 import { SessionQuota } from './quota/session-quota.js';
 import { ScheduledMessages } from './scheduled/scheduled-messages.js';
 import { Topology } from './topology/topology.js';
+import { type Turns, turnsOf } from './turns.js';
 
 /** Lacks the partition's `isInternal` option: clients never write to internal topics. */
 type PublishOptions = { readonly acks: Acks; readonly timeoutMs: number };
@@ -132,6 +133,10 @@ export class Service<B extends Backend = Backend> {
   }
 
   /** Reads partitions by offset, time or key, wherever their leaders are. */
+  get turns(): Turns {
+    return turnsOf(this.backend);
+  }
+
   get logs(): PartitionLogs {
     return new PartitionLogs(this.backend, this.access);
   }

@@ -71,7 +71,8 @@ export class LabelIndexes {
     });
     for (const [i, { classifier, kept, entries }] of batches.entries()) {
       const labels = response[i] ?? [];
-      if (labels.length === 0 || this.#kept.get(classifier) !== kept) continue;
+      // The first has had its turn, even if its selector needs more for one message.
+      if ((i > 0 && labels.length === 0) || this.#kept.get(classifier) !== kept) continue;
       kept.index.label(entries, labels);
       kept.usedAt = this.#host.now();
       this.#kept.delete(classifier);

@@ -6,6 +6,7 @@
  */
 import { LograftError } from '../../base/errors.js';
 import { sipHash128 } from '../../base/siphash.js';
+import type { WorkBudget } from '../../base/work-budget.js';
 import { CompileCache } from './compile-cache.js';
 import { compileSelector, equalityOf, type SelectedRecord, stringProperty } from './selector.js';
 
@@ -18,7 +19,8 @@ export type Selection = { readonly classifier: Classifier; readonly label: numbe
 export const NO_LABEL = 0;
 const MATCHED = 1;
 
-type Classify = (record: SelectedRecord) => number;
+/** Returns null as long as the selector has no verdict. */
+type Classify = (record: SelectedRecord, budget: WorkBudget) => number | null;
 
 const SECRET = new Int32Array(4);
 const digest = new Int32Array(4);
@@ -37,14 +39,19 @@ export function compileClassifier(classifier: Classifier): Classify {
 function compile(classifier: Classifier): Classify {
   if (classifier.startsWith('=')) {
     const name = classifier.slice(1);
-    return (record) => {
+    return (record, budget) => {
       const text = stringProperty(record, name);
+      budget.left -= text?.length ?? 0;
       return text === null ? NO_LABEL : labelOf(text);
     };
   }
   try {
     const matches = compileSelector(classifier);
-    return (record) => (matches === null || matches(record) ? MATCHED : NO_LABEL);
+    return (record, budget) => {
+      const verdict = matches === null || matches(record, budget);
+      if (verdict === null) return null;
+      return verdict ? MATCHED : NO_LABEL;
+    };
   } catch (error) {
     // The consumer's node has accepted it. An error here would fail the other selectors too.
     if (error instanceof LograftError) return () => NO_LABEL;

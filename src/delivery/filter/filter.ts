@@ -1,10 +1,12 @@
 /** Compiles a subscription's tag expression and SQL condition into one test of headers. Pure. */
 import { LograftError } from '../../base/errors.js';
+import type { WorkBudget } from '../../base/work-budget.js';
 import type { RecordHeader } from '../../records/record-writer.js';
-import { headerText, TAG_HEADER } from '../attributes.js';
+import { headerReader, TAG_HEADER } from '../attributes.js';
+import type { Verdict } from './evaluation.js';
 import { compileSql } from './sql-parser.js';
 
-export type Filter = (headers: readonly RecordHeader[]) => boolean;
+export type Filter = (headers: readonly RecordHeader[], budget: WorkBudget) => Verdict;
 
 /** RocketMQ's name for the tag in an SQL condition. */
 const TAG_PROPERTY = 'TAGS';
@@ -20,11 +22,11 @@ export function compileFilter(tagFilter: string | null, sqlFilter: string | null
   const tags = parseTags(tagFilter ?? '');
   const matches = sqlFilter?.trim() ? compileSql(sqlFilter) : null;
   if (tags === null && matches === null) return null;
-  return (headers) => {
-    if (tags !== null && !tags.has(headerText(headers, TAG_HEADER) ?? '')) return false;
-    return (
-      matches?.((name) => headerText(headers, name === TAG_PROPERTY ? TAG_HEADER : name)) ?? true
-    );
+  return (headers, budget) => {
+    const header = headerReader(headers);
+    if (tags !== null && !tags.has(header(TAG_HEADER) ?? '')) return false;
+    if (matches === null) return true;
+    return matches((name) => header(name === TAG_PROPERTY ? TAG_HEADER : name), budget);
   };
 }
 

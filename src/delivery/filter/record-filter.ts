@@ -1,19 +1,28 @@
 /** Combines the `filter.` settings of a subscription into one test of a record. Pure. */
 import { LograftError } from '../../base/errors.js';
 import { isText, listOf } from '../../base/checks.js';
+import type { WorkBudget } from '../../base/work-budget.js';
 import type { LogRecord } from '../../records/records.js';
 import { headerText } from '../attributes.js';
 import type { DeliveryPolicy } from '../subscription.js';
+import type { Verdict } from './evaluation.js';
 import { compileFilter } from './filter.js';
+import { PatternTrie } from './pattern-trie.js';
 import { compileSelector } from './selector.js';
 import { matchesPattern, nameOfKey, patternError } from './topic-patterns.js';
 
-export type RecordFilter = (record: Pick<LogRecord, 'timestamp' | 'key' | 'headers'>) => boolean;
+export type RecordFilter = (
+  record: Pick<LogRecord, 'timestamp' | 'key' | 'headers'>,
+  budget: WorkBudget,
+) => Verdict;
 
 export type FilterSettings = Pick<
   DeliveryPolicy,
   'tagFilter' | 'sqlFilter' | 'keyFilter' | 'selector' | 'excludedHeader'
 >;
+
+/** Up to this many key patterns are faster to test one by one than in a trie. */
+const SCANNED_PATTERNS_MAX = 8;
 
 type Configs = Readonly<Record<string, string>>;
 
@@ -57,11 +66,18 @@ export function compileRecordFilter(settings: FilterSettings): RecordFilter | nu
   const candidates: (RecordFilter | null)[] = [
     keyFilter === undefined ? null : compileKeys(keyFilter),
     excludedHeader === undefined ? null : compileExclusion(excludedHeader),
-    matchesHeaders && (({ headers }) => matchesHeaders(headers)),
+    matchesHeaders && (({ headers }, budget) => matchesHeaders(headers, budget)),
     compileSelector(selector ?? ''),
   ];
   const tests = candidates.filter((test) => test !== null);
-  return tests.length === 0 ? null : (record) => tests.every((test) => test(record));
+  if (tests.length === 0) return null;
+  return (record, budget) => {
+    for (const test of tests) {
+      const verdict = test(record, budget);
+      if (verdict !== true) return verdict;
+    }
+    return true;
+  };
 }
 
 /** One pattern, or a JSON array of them: a pattern may contain any separator. */
@@ -71,8 +87,14 @@ function compileKeys(setting: string): RecordFilter {
     const error = patternError(pattern);
     if (error !== null) throw new LograftError('INVALID_REQUEST', `filter.keys: ${error}`);
   }
-  return ({ key }) => {
+  if (patterns.length > SCANNED_PATTERNS_MAX) {
+    const trie = new PatternTrie();
+    for (const pattern of patterns) trie.add({ pattern });
+    return ({ key }, budget) => trie.match(nameOfKey(key), budget).length > 0;
+  }
+  return ({ key }, budget) => {
     const name = nameOfKey(key);
+    budget.left -= name.length;
     return patterns.some((pattern) => matchesPattern(pattern, name));
   };
 }

@@ -3,8 +3,9 @@
  * silent, they behave as ActiveMQ's. Pure.
  */
 import { LograftError } from '../../base/errors.js';
+import type { WorkBudget } from '../../base/work-budget.js';
 import type { LogRecord } from '../../records/records.js';
-import { GROUP_HEADER, headerText, ID_HEADER } from '../attributes.js';
+import { GROUP_HEADER, headerReader, headerText, ID_HEADER } from '../attributes.js';
 import {
   JMS_CORRELATION_ID_HEADER,
   JMS_DELIVERY_MODE_HEADER,
@@ -15,12 +16,13 @@ import {
   readJmsNumbers,
   readPropertyTypes,
 } from '../jms-headers.js';
+import type { Verdict } from './evaluation.js';
 import { compileSql } from './sql-parser.js';
 import { filterError, tokenize } from './sql-tokens.js';
 import { textOf, toBoolean, toNumber, type Value } from './sql-values.js';
 
 export type SelectedRecord = Pick<LogRecord, 'timestamp' | 'headers'>;
-export type Selector = (record: SelectedRecord) => boolean;
+export type Selector = (record: SelectedRecord, budget: WorkBudget) => Verdict;
 
 const SELECTOR_CHARACTERS_MAX = 32_768;
 /** ActiveMQ's way to have string properties converted like untyped ones. */
@@ -58,13 +60,13 @@ export function compileSelector(text: string): Selector | null {
     throw filterError(index, `${name} is not supported in a selector`);
   }
   const matches = compileSql(source, 'jms');
-  return (record) => {
+  return (record, budget) => {
     const properties = propertiesOf(record);
-    if (!converts) return matches(properties);
+    if (!converts) return matches(properties, budget);
     return matches((name) => {
       const value = properties(name);
       return textOf(value) ?? value;
-    });
+    }, budget);
   };
 }
 
@@ -83,11 +85,12 @@ export function stringProperty(record: SelectedRecord, name: string): string | n
 }
 
 function propertiesOf(record: SelectedRecord): (name: string) => Value {
+  const header = headerReader(record.headers);
   let types: Map<string, string> | null | undefined;
   return (name) => {
     const field = FIELDS.get(name);
     if (field !== undefined) return field(record);
-    const text = headerText(record.headers, name);
+    const text = header(name);
     if (text === null) return null;
     if (types === undefined) types = readPropertyTypes(record.headers);
     return types === null ? text : typedValue(text, types.get(name));

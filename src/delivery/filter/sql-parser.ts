@@ -9,23 +9,24 @@
  *                  | [NOT] IN ( sum, ... )
  *                  | [NOT] LIKE string [ESCAPE string] ]
  */
+import type { WorkBudget } from '../../base/work-budget.js';
+import { CompileCache } from './compile-cache.js';
+import { Evaluation, type Program, type Properties, type Verdict } from './evaluation.js';
+import { compileLike } from './like.js';
 import { type Dialect, filterError, numberOf, type Token, tokenize } from './sql-tokens.js';
 import {
   and,
   arithmetic,
-  compileLike,
   equal,
   not,
   type Operator,
   or,
   ordering,
   textOf,
-  toBoolean,
   type Value,
 } from './sql-values.js';
 
-/** Returns null for a property that the message does not have. */
-export type Properties = (name: string) => Value;
+export type Condition = (properties: Properties, budget: WorkBudget) => Verdict;
 
 /** A property's type is known only when a message is tested. */
 type Type = 'condition' | 'number' | 'string' | 'any';
@@ -33,12 +34,17 @@ type Type = 'condition' | 'number' | 'string' | 'any';
 type Expression = {
   readonly type: Type;
   readonly index: number;
-  readonly evaluate: (properties: Properties) => Value;
+  readonly evaluate: (evaluation: Evaluation) => Value;
 };
 
 type Operators = Readonly<Record<string, Operator>>;
 
 const NESTING_MAX = 64;
+/** A program is far larger than its text, so longer ones are kept only in a bounded cache. */
+const KEPT_LENGTH_MAX = 1_024;
+const COMPILE_STEPS_PER_CHARACTER = 64;
+
+const longPrograms = new CompileCache<Program>();
 
 const less = ordering((order) => order < 0);
 const greater = ordering((order) => order > 0);
@@ -77,17 +83,31 @@ const PRODUCTS: Operators = {
 };
 
 /** Throws INVALID_REQUEST with the position of the mistake. An unknown result does not match. */
-export function compileSql(
-  source: string,
-  dialect: Dialect = 'filter',
-): (properties: Properties) => boolean {
-  const { evaluate } = new Parser(tokenize(source, dialect), dialect).parse();
-  return (properties) => toBoolean(evaluate(properties)) === true;
+export function compileSql(text: string, dialect: Dialect = 'filter'): Condition {
+  const source = `${dialect} ${text}`;
+  if (text.length <= KEPT_LENGTH_MAX) {
+    const program = compile(source, text, dialect);
+    return (properties, budget) => new Evaluation(program, properties).decide(budget);
+  }
+  longPrograms.get(source, () => compile(source, text, dialect));
+  return (properties, budget) => {
+    const program = longPrograms.get(source, () => {
+      budget.left -= text.length * COMPILE_STEPS_PER_CHARACTER;
+      return compile(source, text, dialect);
+    });
+    return new Evaluation(program, properties).decide(budget);
+  };
+}
+
+function compile(source: string, text: string, dialect: Dialect): Program {
+  const { names, evaluate } = new Parser(tokenize(text, dialect), dialect).parse();
+  return { source, names, evaluate };
 }
 
 class Parser {
   readonly #tokens: readonly Token[];
   readonly #dialect: Dialect;
+  readonly #slots = new Map<string, number>();
   #position = 0;
   #depth = 0;
 
@@ -100,10 +120,11 @@ class Parser {
     return this.#tokens[this.#position] as Token;
   }
 
-  parse(): Expression {
+  parse(): Omit<Program, 'source'> {
     const expression = this.#condition();
     if (this.#next.kind !== 'end') this.#fail('an operator or the end');
-    return requireType(expression, 'condition');
+    const { evaluate } = requireType(expression, 'condition');
+    return { names: [...this.#slots.keys()], evaluate };
   }
 
   #condition(): Expression {
@@ -122,7 +143,9 @@ class Parser {
     const compare = order ?? this.#acceptOperator(EQUALITIES);
     if (compare !== undefined) {
       const right = order === undefined ? this.#comparableWith(left) : this.#orderedWith(left);
-      return predicate(left, (value, properties) => compare(value, right.evaluate(properties)));
+      return predicate(left, (value, evaluation) =>
+        evaluation.compare(compare, value, right.evaluate(evaluation)),
+      );
     }
     const isNullTest = this.#accept('IS');
     const isNegated = this.#accept('NOT');
@@ -141,10 +164,11 @@ class Parser {
     const low = this.#orderedWith(left);
     this.#expect('AND');
     const high = this.#orderedWith(left);
-    return predicate(left, (value, properties) => {
-      const [min, max] = [low.evaluate(properties), high.evaluate(properties)];
-      if (isNegated) return or(less(value, min), greater(value, max));
-      return and(atLeast(value, min), atMost(value, max));
+    return predicate(left, (value, evaluation) => {
+      const [min, max] = [low.evaluate(evaluation), high.evaluate(evaluation)];
+      const lower = evaluation.compare(isNegated ? less : atLeast, value, min);
+      const upper = evaluation.compare(isNegated ? greater : atMost, value, max);
+      return isNegated ? or(lower, upper) : and(lower, upper);
     });
   }
 
@@ -153,8 +177,8 @@ class Parser {
     const items = [this.#comparableWith(left)];
     while (this.#accept(',')) items.push(this.#comparableWith(left));
     this.#expect(')');
-    return predicate(left, (value, properties) =>
-      items.map((item) => equal(value, item.evaluate(properties))).reduce(or),
+    return predicate(left, (value, evaluation) =>
+      items.map((item) => evaluation.compare(equal, value, item.evaluate(evaluation))).reduce(or),
     );
   }
 
@@ -167,9 +191,9 @@ class Parser {
     }
     const matches = compileLike(pattern.text, escapeToken?.text ?? null);
     if (matches === null) throw filterError(pattern.index, 'the pattern ends in an escape');
-    return predicate(left, (value) => {
+    return predicate(left, (value, evaluation) => {
       const text = textOf(value);
-      return value === null ? null : text !== null && matches(text);
+      return value === null ? null : text !== null && evaluation.like(matches, text);
     });
   }
 
@@ -202,7 +226,7 @@ class Parser {
     const sign = this.#acceptOperator(SUMS);
     if (sign !== undefined) {
       const { evaluate } = this.#nested(() => requireType(this.#operand(), 'number'));
-      return { type: 'number', index, evaluate: (properties) => sign(0, evaluate(properties)) };
+      return { type: 'number', index, evaluate: (evaluation) => sign(0, evaluate(evaluation)) };
     }
     if (this.#accept('(')) {
       const inner = this.#nested(() => this.#condition());
@@ -214,7 +238,11 @@ class Parser {
     if (!isJms && this.#accept('NULL')) return constant('any', null);
     if (kind === 'symbol' || kind === 'end') this.#fail('a name or a value');
     this.#position += 1;
-    if (kind === 'name') return { type: 'any', index, evaluate: (properties) => properties(text) };
+    if (kind === 'name') {
+      const slot = this.#slots.get(text) ?? this.#slots.size;
+      this.#slots.set(text, slot);
+      return { type: 'any', index, evaluate: (evaluation) => evaluation.property(slot) };
+    }
     if (kind === 'number') return constant(kind, numberOf(token, this.#dialect));
     return constant(kind, isJms ? { text } : text);
   }
@@ -230,9 +258,9 @@ class Parser {
       rest.push([operator, requireType(operand(), type)]);
     }
     if (rest.length === 0) return first;
-    const evaluate = (properties: Properties): Value => {
-      let value = first.evaluate(properties);
-      for (const [operator, next] of rest) value = operator(value, next.evaluate(properties));
+    const evaluate = (evaluation: Evaluation): Value => {
+      let value = first.evaluate(evaluation);
+      for (const [operator, next] of rest) value = operator(value, next.evaluate(evaluation));
       return value;
     };
     return { type, index: first.index, evaluate };
@@ -284,12 +312,12 @@ function requireType(expression: Expression, type: Type): Expression {
 
 function predicate(
   { index, evaluate }: Expression,
-  test: (value: Value, properties: Properties) => Value,
+  test: (value: Value, evaluation: Evaluation) => Value,
 ): Expression {
   return {
     type: 'condition',
     index,
-    evaluate: (properties) => test(evaluate(properties), properties),
+    evaluate: (evaluation) => test(evaluate(evaluation), evaluation),
   };
 }
 

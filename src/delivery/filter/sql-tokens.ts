@@ -15,15 +15,13 @@ export type Dialect = 'filter' | 'jms';
 const KEYWORD = /^(AND|OR|NOT|IS|NULL|TRUE|FALSE|BETWEEN|IN|LIKE|ESCAPE)$/i;
 
 const PATTERNS = [
-  ['number', /(\d+\.?\d*|\.\d+)(e[+-]?\d+)?/iy],
+  ['number', /(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?/iy],
   ['word', /[\p{L}_$][\p{L}\p{M}\p{N}_$.]*/uy],
-  ['string', /'([^']|'')*'(?!')/y],
-  ['name', /"([^"]|"")*"(?!")/y],
   ['symbol', /<>|!=|<=|>=|[=<>(),+*/%-]/y],
 ] as const;
 
 const JMS_PATTERNS = [
-  ['number', /0x[\da-f]+l?|\d+l|(\d+\.?\d*|\.\d+)(e[+-]?\d+)?[fd]?/iy],
+  ['number', /0x[\da-f]+l?|\d+l|(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?[fd]?/iy],
   ...PATTERNS,
 ] as const;
 
@@ -60,19 +58,29 @@ export function numberOf({ text }: Token, dialect: Dialect): number | bigint {
     const value = Number.parseFloat(text);
     return /f$/i.test(text) ? Math.fround(value) : value;
   }
-  const digits = text.replace(/l$/i, '').replace(/^0(?=[0-7]+$)/, '0o');
+  const digits = text.replace(/l$/i, '').replace(/^0([0-7]+)$/, '0o$1');
   return toNumber(String(BigInt(digits))) as number | bigint;
 }
 
-type Match = [kind: (typeof PATTERNS)[number][0], text: string];
+type Match = [kind: Exclude<Token['kind'], 'end'> | 'word', text: string];
 
 function matchAt(source: string, index: number, dialect: Dialect): Match {
+  if (source[index] === "'") return ['string', quotedAt(source, index)];
+  if (source[index] === '"') return ['name', quotedAt(source, index)];
   for (const [kind, pattern] of dialect === 'jms' ? JMS_PATTERNS : PATTERNS) {
     pattern.lastIndex = index;
     const match = pattern.exec(source);
     if (match !== null) return [kind, match[0]];
   }
   const [character] = source.slice(index, index + 2);
-  if (character === "'" || character === '"') throw filterError(index, 'the quote is not closed');
   throw filterError(index, `unexpected ${JSON.stringify(character)}`);
+}
+
+/** Includes the quotes. A doubled quote does not end it. */
+function quotedAt(source: string, index: number): string {
+  const quote = source.charAt(index);
+  let end = source.indexOf(quote, index + 1);
+  while (end >= 0 && source[end + 1] === quote) end = source.indexOf(quote, end + 2);
+  if (end < 0) throw filterError(index, 'the quote is not closed');
+  return source.slice(index, end + 1);
 }

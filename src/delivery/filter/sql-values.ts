@@ -6,15 +6,30 @@
 /** A string that is known to be one, so it is never converted. */
 type TypedString = { readonly text: string };
 
-/** A bigint holds an integer that a number would round. */
-export type Value = string | TypedString | number | bigint | boolean | null;
+/** Long untyped text with its number, so that it is converted once. */
+type LongString = { readonly text: string; readonly number: number | bigint | null };
 
+/** A bigint holds an integer that a number would round. */
+export type Value = string | TypedString | LongString | number | bigint | boolean | null;
+
+const SHORT_LENGTH_MAX = 64;
 const NUMBER = /^[+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/i;
 const LONG = /^-?\d{16,19}$/;
 
+/** For a value that many operations may use. */
+export function maybePrepare(value: Value): Value {
+  if (typeof value !== 'string' || value.length <= SHORT_LENGTH_MAX) return value;
+  return { text: value, number: toNumber(value) };
+}
+
+export function isLong(value: Value): value is TypedString | LongString {
+  return typeof value === 'object' && value !== null && value.text.length > SHORT_LENGTH_MAX;
+}
+
 export function toNumber(value: Value): number | bigint | null {
   if (typeof value === 'number' || typeof value === 'bigint') return value;
-  if (typeof value !== 'string' || !NUMBER.test(value)) return null;
+  if (typeof value !== 'string') return isConverted(value) ? value.number : null;
+  if (!NUMBER.test(value)) return null;
   const number = Number(value);
   return Number.isSafeInteger(number) || !LONG.test(value) ? number : BigInt(value);
 }
@@ -101,39 +116,11 @@ function orderOf<T extends string | number | bigint>(a: T, b: T): number {
 
 /** In JMS, a comparison of unlike types is false rather than unknown. */
 function areTyped(...values: readonly Value[]): boolean {
-  return values.every((value) => value !== null && typeof value !== 'string');
+  return values.every(
+    (value) => value !== null && typeof value !== 'string' && !isConverted(value),
+  );
 }
 
-/** Returns null if the pattern ends in its escape character. */
-export function compileLike(
-  pattern: string,
-  escapeCharacter: string | null,
-): ((text: string) => boolean) | null {
-  const parts: string[] = [];
-  let part = '^';
-  let isEscaped = false;
-  for (const character of pattern) {
-    if (!isEscaped && character === escapeCharacter) {
-      isEscaped = true;
-      continue;
-    }
-    if (!isEscaped && character === '%') {
-      parts.push(part);
-      part = '';
-    } else if (!isEscaped && character === '_') part += '.';
-    else part += `\\u{${character.codePointAt(0)?.toString(16)}}`;
-    isEscaped = false;
-  }
-  if (isEscaped) return null;
-  // The earliest match of each fixed-length part is always right, so nothing backtracks.
-  const searches = [...parts, `${part}$`].map((source) => new RegExp(source, 'gsu'));
-  return (text) => {
-    let index = 0;
-    for (const search of searches) {
-      search.lastIndex = index;
-      if (!search.test(text)) return false;
-      index = search.lastIndex;
-    }
-    return true;
-  };
+function isConverted(value: Value): value is LongString {
+  return typeof value === 'object' && value !== null && 'number' in value;
 }

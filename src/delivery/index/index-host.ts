@@ -208,8 +208,11 @@ export class IndexHost {
       for (const call of [...calls]) {
         current = call;
         const budget = call.call.kind === 'browse' ? INSPECTION_WORK : STEP_WORK;
-        if (work >= workMax) this.#enqueue(hosted);
+        const mayRun = work < workMax;
+        if (!mayRun) this.#enqueue(hosted);
         else if (calls.has(call)) spend(budget, (records) => call.attempt(index, records));
+        // A call that has used up the step goes last in the next.
+        if (mayRun && work >= workMax && calls.delete(call)) calls.add(call);
       }
       if (index.isBehind) this.#enqueue(hosted);
     } catch (error) {

@@ -6,7 +6,13 @@
 import type { CancelTimer, TimerClock } from '../../base/clock.js';
 import type { MonotonicMs, Offset } from '../../base/units.js';
 import type { Partition } from '../../partition/partition.js';
-import type { Position, Taken, TakeRequest } from '../message-source.js';
+import type {
+  LocatedMessage,
+  LocateRequest,
+  Position,
+  Taken,
+  TakeRequest,
+} from '../message-source.js';
 import { commonEnd } from './divergence.js';
 import type { ReplicaIndex } from './replica/replica-index.js';
 import type { ReplicaRecords } from './replica/replica-records.js';
@@ -38,6 +44,8 @@ export class PendingCall {
   readonly #startMs: MonotonicMs;
   /** The index must get this far, so that the call sees every message confirmed before it. */
   readonly #arrivalEnd: Offset;
+  /** What earlier attempts of a `locate` have found. */
+  #located: (LocatedMessage | null)[] = [];
   #mayWait: boolean;
   #isEnded = false;
   #leadership: 'assumed' | 'confirming' | 'confirmed' = 'assumed';
@@ -116,7 +124,7 @@ export class PendingCall {
       case 'browse':
         return this.end(browse(log, { ...request, position }));
       case 'locate':
-        return this.end(locate(log, { ...request, position }));
+        return this.#locate(log, { ...request, position });
       case 'classify':
         return this.end(classify(log, { ...request, position }));
       case 'backlog':
@@ -127,6 +135,13 @@ export class PendingCall {
           this.end({ ...backlog(log, { ...request, position }), cleanedOffset });
         }
     }
+  }
+
+  #locate(log: IndexedLog, request: LocateRequest): void {
+    const offsets = request.offsets.slice(this.#located.length);
+    this.#located = this.#located.concat(locate(log, { ...request, offsets }));
+    if (this.#located.length === request.offsets.length) this.end(this.#located);
+    else this.#options.wake();
   }
 
   #take(log: IndexedLog, request: TakeRequest): void {

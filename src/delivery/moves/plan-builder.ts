@@ -3,6 +3,7 @@ import { BATCH_BYTES_MAX } from '../../base/limits.js';
 import { formatPartitionKey } from '../../base/partition-key.js';
 import { printable } from '../../base/printable.js';
 import type { Offset } from '../../base/units.js';
+import { TURN_STEPS } from '../../base/work-budget.js';
 import { BATCH_HEADER_BYTES } from '../../records/batch.js';
 import { partitionOfKey } from '../../records/partitioner.js';
 import { measureRecord, recordBytes } from '../../records/record-writer.js';
@@ -25,6 +26,7 @@ export class PlanBuilder {
   readonly refusals = new Map<Offset, string>();
   readonly unroutable: Offset[] = [];
   readonly #environment: MoveEnvironment;
+  readonly #budget = { left: TURN_STEPS };
   readonly #rotation: number;
   readonly #items: MoveItem[] = [];
   readonly #sizes = new Map<Offset, number>();
@@ -60,7 +62,8 @@ export class PlanBuilder {
   add(message: MovedMessage): boolean {
     const { value, offset } = message.record;
     const { routing } = this.#environment;
-    const destinations = routing.route(message);
+    if (this.#budget.left <= 0) return false;
+    const destinations = routing.route(message, this.#budget);
     if (typeof destinations === 'string') {
       this.refuse([offset], destinations);
       return true;

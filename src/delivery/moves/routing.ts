@@ -1,5 +1,6 @@
 /** Where a moved message goes, and which headers it has there. Pure. */
 import type { Offset, TopicId } from '../../base/units.js';
+import type { WorkBudget } from '../../base/work-budget.js';
 import type { RecordHeader } from '../../records/batch.js';
 import type { LogRecord } from '../../records/records.js';
 import { DEAD_LETTER_QUEUE } from '../activemq-queues.js';
@@ -49,7 +50,7 @@ export type Destination = {
 
 export type Routing<Cause = MoveCause> = {
   /** The plan stores the result. An empty list drops the message, and a reason keeps it. */
-  route(message: MovedMessage<Cause>): readonly Destination[] | string;
+  route(message: MovedMessage<Cause>, budget: WorkBudget): readonly Destination[] | string;
   /** Runs again whenever the plan is executed, so it must depend on the message alone. */
   rewrite(message: MovedMessage<Cause>): readonly RecordHeader[];
   /** The key in the target. Like the headers, it must depend on the message alone. */
@@ -65,7 +66,7 @@ export function routingByCause(exchanges: Routing<ExchangeCause>, due: Routing<D
     return cause.kind === 'exchange' ? exchanges : TOPIC_ROUTING;
   };
   return {
-    route: (message) => choose(message).route(message),
+    route: (message, budget) => choose(message).route(message, budget),
     rewrite: (message) => choose(message).rewrite(message),
     keyOf: (message) => choose(message).keyOf(message),
   };

@@ -1,12 +1,14 @@
 /** What a consumer reports about itself, and the filters of its subscriptions. */
 import { type Check, isText, listOf, optional, orNull, shape } from '../../base/checks.js';
 import { LograftError } from '../../base/errors.js';
+import type { WorkBudget } from '../../base/work-budget.js';
+import { CompileCache } from '../../delivery/filter/compile-cache.js';
+import type { Verdict } from '../../delivery/filter/evaluation.js';
 import { compileSql } from '../../delivery/filter/sql-parser.js';
 import { RemotingError } from './codec/codes.js';
 import type { Properties } from './codec/message.js';
 
 const EXPRESSION_CHARS_MAX = 16_384;
-const COMPILED_MAX = 256;
 
 export type Subscription = {
   readonly topic: string;
@@ -32,7 +34,7 @@ export type ConsumerDetails = ConsumerData & {
   readonly language: string;
 };
 
-export type Filter = (properties: Properties) => boolean;
+export type Filter = (properties: Properties, budget: WorkBudget) => Verdict;
 
 const maybe = (check: Check): Check => optional(orNull(check));
 
@@ -48,7 +50,7 @@ export const isConsumerData: Check = shape({
 });
 
 /** Some clients repeat the expression in every pull. */
-const compiled = new Map<string, Filter>();
+const compiled = new CompileCache<Filter>();
 
 /** Throws RemotingError. */
 export function filterOf({ subString, expressionType, classFilterMode }: Subscription): Filter {
@@ -59,13 +61,7 @@ export function filterOf({ subString, expressionType, classFilterMode }: Subscri
   if (expression.length > EXPRESSION_CHARS_MAX) {
     refuse(`a filter may have at most ${EXPRESSION_CHARS_MAX} characters`);
   }
-  const key = `${type} ${expression}`;
-  const known = compiled.get(key);
-  if (known !== undefined) return known;
-  const filter = type === 'TAG' ? byTags(expression) : bySql(expression);
-  if (compiled.size >= COMPILED_MAX) compiled.clear();
-  compiled.set(key, filter);
-  return filter;
+  return compiled.get(`${type} ${expression}`, () => (type === 'TAG' ? byTags : bySql)(expression));
 }
 
 function byTags(expression: string): Filter {
@@ -78,7 +74,7 @@ function byTags(expression: string): Filter {
 function bySql(expression: string): Filter {
   try {
     const matches = compileSql(expression);
-    return (properties) => matches((name) => properties.get(name) ?? null);
+    return (properties, budget) => matches((name) => properties.get(name) ?? null, budget);
   } catch (error) {
     if (!(error instanceof LograftError)) throw error;
     return refuse(error.message);

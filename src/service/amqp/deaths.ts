@@ -38,13 +38,12 @@ export function deadLetterOf(message: AmqpMessage, death: Death, hasDied: boolea
   return withProperties(addressed, { ...message.properties, headers, expiration: undefined });
 }
 
-/** Whether the dead letter has been in the queue before, and no consumer has rejected it since. */
-export function isCycle(deadLetter: AmqpMessage, queue: string): boolean {
-  for (const entry of historyOf(deadLetter)) {
-    if (has(entry, 'reason', REASONS.rejected)) return false;
-    if (has(entry, 'queue', queue)) return true;
-  }
-  return false;
+/** The queues that the dead letter has been in since a consumer last rejected it. */
+export function cycleQueuesOf(deadLetter: AmqpMessage): Set<string | undefined> {
+  const history = historyOf(deadLetter);
+  const end = history.findIndex((entry) => has(entry, 'reason', REASONS.rejected));
+  const since = end < 0 ? history : history.slice(0, end);
+  return new Set(since.map((entry) => textOf(entry.get('queue')) ?? undefined));
 }
 
 /** Newest first, with one entry per queue and reason. */

@@ -1,10 +1,12 @@
 /** Holds the messages of delayed exchanges, and routes them when they are due. Pure. */
 import { asBuffer } from '../../base/as-buffer.js';
+import type { WorkBudget } from '../../base/work-budget.js';
 import type { ClusterImage } from '../../control/image/image.js';
 import { DELAY_QUEUE, findDelayQueue } from '../../control/image/topology/delay-queue.js';
 import { findExchange } from '../../control/image/topology/lookup.js';
-import { delayOf, route } from '../../control/image/topology/route.js';
+import { delayOf, ROUTING_TOO_COSTLY, route } from '../../control/image/topology/route.js';
 import type { Exchange, Queue } from '../../control/image/topology/topology-types.js';
+import { ROUTING_STEPS_MAX } from '../../control/limits.js';
 import { DELAY_HEADER } from '../../delivery/attributes.js';
 import { longField } from '../../protocol/amqp/field-values.js';
 import type { RecordHeader } from '../../records/record-writer.js';
@@ -37,14 +39,22 @@ export function dueCopies(
   vhost: string,
   message: AmqpMessage,
   headers: readonly RecordHeader[],
-): Copy[] {
-  const queues = headers.flatMap(({ key, value }) => {
-    if (!key.startsWith(EXCHANGE_PREFIX) || value === null) return [];
-    const exchange = findExchange(image, vhost, asBuffer(value).toString());
-    if (exchange?.type !== 'x-delayed-message') return [];
-    return route(image, exchange, routableOf(message), true).queues;
-  });
-  return queues.map((queue) => ({ queue }));
+  budget: WorkBudget,
+): Copy[] | string {
+  const names = headers.flatMap(({ key, value }) =>
+    key.startsWith(EXCHANGE_PREFIX) && value !== null ? asBuffer(value).toString() : [],
+  );
+  const routable = routableOf(message);
+  const leftMin = budget.left - ROUTING_STEPS_MAX;
+  const copies: Copy[] = [];
+  for (const name of new Set(names)) {
+    const exchange = findExchange(image, vhost, name);
+    if (exchange?.type !== 'x-delayed-message') continue;
+    const routes = route(image, exchange, routable, budget, true);
+    if (routes === null || budget.left < leftMin) return ROUTING_TOO_COSTLY;
+    for (const queue of routes.queues) copies.push({ queue });
+  }
+  return copies;
 }
 
 /** As in RabbitMQ's plugin, `x-delay` turns negative, so that it does not apply a second time. */

@@ -1,5 +1,6 @@
 /** Routes the moves that pass an exchange: dead letters, and delayed messages that are due. */
 import type { TopicId, WallMs } from '../../base/units.js';
+import type { WorkBudget } from '../../base/work-budget.js';
 import type { ClusterImage } from '../../control/image/image.js';
 import { DELAY_QUEUE } from '../../control/image/topology/delay-queue.js';
 import {
@@ -8,7 +9,7 @@ import {
   queueByTopicId,
   queueSubscription,
 } from '../../control/image/topology/lookup.js';
-import { route } from '../../control/image/topology/route.js';
+import { ROUTING_TOO_COSTLY, route } from '../../control/image/topology/route.js';
 import { ID_HEADER, MOVED_HEADER, TAG_HEADER } from '../../delivery/attributes.js';
 import { DEAD_LETTER_PREFIX, ORIGIN_PREFIX } from '../../delivery/moves/move-headers.js';
 import type { ExchangeCause } from '../../delivery/moves/mover-port.js';
@@ -20,7 +21,7 @@ import {
   sameKey,
 } from '../../delivery/moves/routing.js';
 import type { RecordHeader } from '../../records/record-writer.js';
-import { deadLetterOf, isCycle } from './deaths.js';
+import { cycleQueuesOf, deadLetterOf } from './deaths.js';
 import { asDue, type Copy, dueCopies, heldCopy } from './delays.js';
 import { type AmqpMessage, routableOf } from './message.js';
 import { messageOf, recordHeadersOf } from './record-mapping.js';
@@ -31,7 +32,11 @@ const CC_IGNORED: RecordHeader = { key: 'lograft-amqp-cc-ignored', value: Buffer
 type Moved = MovedMessage<ExchangeCause>;
 
 export function exchangeRouting(image: () => ClusterImage): Routing<ExchangeCause> {
-  return { route: (moved) => destinationsOf(image(), moved), rewrite, keyOf: sameKey };
+  return {
+    route: (moved, budget) => destinationsOf(image(), moved, budget),
+    rewrite,
+    keyOf: sameKey,
+  };
 }
 
 /** What `reject-publish-dlx` writes in place of a message that a full queue has refused. */
@@ -40,13 +45,14 @@ export function overflowLetter(
   topicId: TopicId,
   message: AmqpMessage,
   atMs: WallMs,
+  budget: WorkBudget,
 ): { headers: RecordHeader[]; copies: Copy[] } | null {
   const queue = queueByTopicId(image, topicId);
   if (queue?.settings.overflow !== 'reject-publish-dlx') return null;
   const target = queueSubscription(image, queue)?.policy.deadLetterExchange;
   if (target === undefined) return null;
   const letter = deadLetterOf(message, { target, reason: 'overflow', atMs }, false);
-  const copies = deadLetterCopies(image, queue.vhost, letter);
+  const copies = deadLetterCopies(image, queue.vhost, letter, budget);
   return typeof copies === 'string' ? null : { headers: [...writeHeaders(letter), MOVED], copies };
 }
 
@@ -55,23 +61,31 @@ function deadLetterCopies(
   image: ClusterImage,
   vhost: string,
   letter: AmqpMessage,
+  budget: WorkBudget,
 ): Copy[] | string {
   const exchange = findExchange(image, vhost, letter.exchange);
   if (exchange === undefined) return [];
-  const { queues, delayed } = route(image, exchange, routableOf(letter));
-  const copies = queues.filter(({ name }) => !isCycle(letter, name)).map((queue) => ({ queue }));
+  const routes = route(image, exchange, routableOf(letter), budget);
+  if (routes === null) return ROUTING_TOO_COSTLY;
+  const { queues, delayed } = routes;
+  const cycle = cycleQueuesOf(letter);
+  const copies = queues.filter(({ name }) => !cycle.has(name)).map((queue) => ({ queue }));
   if (delayed.length === 0) return copies;
   const held = heldCopy(image, delayed, letter);
   return typeof held === 'string' ? held : [...copies, held];
 }
 
-function destinationsOf(image: ClusterImage, moved: Moved): Destination[] | string {
+function destinationsOf(
+  image: ClusterImage,
+  moved: Moved,
+  budget: WorkBudget,
+): Destination[] | string {
   const { record, cause } = moved;
   const { vhost, queue: source } = cause.target;
   const copies =
     source === DELAY_QUEUE
-      ? dueCopies(image, vhost, readMessage(record, source), record.headers)
-      : deadLetterCopies(image, vhost, letterOf(moved));
+      ? dueCopies(image, vhost, readMessage(record, source), record.headers, budget)
+      : deadLetterCopies(image, vhost, letterOf(moved), budget);
   if (typeof copies === 'string') return copies;
   const strategy = findQueue(image, vhost, source)?.settings.deadLetterStrategy;
   if (copies.length === 0 && strategy === 'at-least-once') {

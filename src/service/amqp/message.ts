@@ -1,5 +1,6 @@
 /** An AMQP message inside the broker, and the rules that a published one must meet. Pure. */
 import type { Routable } from '../../control/image/topology/route.js';
+import type { Argument } from '../../control/image/topology/topology-types.js';
 import { DURATION_MS_MAX } from '../../delivery/attributes.js';
 import { AmqpError } from '../../protocol/amqp/amqp-error.js';
 import { argumentOf } from '../../protocol/amqp/arguments.js';
@@ -68,11 +69,16 @@ export function routingKeysOf({ routingKey, properties, bcc, isCcIgnored }: Amqp
 
 export function routableOf(message: AmqpMessage): Routable {
   const { headers, messageId, correlationId, timestamp } = message.properties;
+  // Any number of bindings may ask for the same header.
+  let converted: Map<string, Argument> | undefined;
   return {
     routingKeys: routingKeysOf(message),
     header(name) {
       const value = headers?.get(name);
-      return value && argumentOf(value);
+      if (value === undefined) return undefined;
+      converted ??= new Map();
+      if (!converted.has(name)) converted.set(name, argumentOf(value));
+      return converted.get(name);
     },
     property(name) {
       if (name === 'timestamp') return timestamp === undefined ? undefined : Number(timestamp);

@@ -5,9 +5,10 @@
 import { LograftError } from '../../base/errors.js';
 import type { PartitionKey } from '../../base/partition-key.js';
 import type { TopicId } from '../../base/units.js';
+import type { WorkBudget } from '../../base/work-budget.js';
 import { findQueue } from '../../control/image/topology/lookup.js';
 import { queueResource } from '../../control/image/topology/resources.js';
-import { route } from '../../control/image/topology/route.js';
+import { ROUTING_TOO_COSTLY, route } from '../../control/image/topology/route.js';
 import { headersOf } from '../../delivery/moves/move-headers.js';
 import type { RecordHeader } from '../../records/record-writer.js';
 import type { Access } from '../access/access.js';
@@ -24,6 +25,7 @@ import { fixedPartition } from '../queues/send.js';
 import type { SessionQuota } from '../quota/session-quota.js';
 import { repliesOf } from '../replies.js';
 import type { Topology } from '../topology/topology.js';
+import { turnsOf } from '../turns.js';
 import { type Copy, heldCopy } from './delays.js';
 import { overflowLetter } from './exchange-routing.js';
 import { type AmqpMessage, routableOf, routingKeysOf } from './message.js';
@@ -86,11 +88,13 @@ export class RoutedPublisher {
   }
 
   /** Charges the quota. Throws AccessDenied, TopologyError or INVALID_REQUEST. */
-  route(message: AmqpMessage): RoutedMessage {
+  route(message: AmqpMessage, budget: WorkBudget): RoutedMessage {
     const { access, quota, topology } = this.#session;
     const exchange = topology.exchange({ vhost: this.#vhost, name: message.exchange }, 'WRITE');
     const routable = routableOf(message);
-    const { queues, delayed } = route(this.#backend.image(), exchange, routable);
+    const routes = route(this.#backend.image(), exchange, routable, budget);
+    if (routes === null) throw new LograftError('INVALID_REQUEST', ROUTING_TOO_COSTLY);
+    const { queues, delayed } = routes;
     // Other exchanges' queues were authorized when they were bound.
     if (message.exchange === '' && !access.isUnrestricted) this.#authorizeQueues(message);
     const headers = requestedAttributes(message.properties).concat(recordHeadersOf(message));
@@ -135,7 +139,13 @@ export class RoutedPublisher {
         const isWorse = failure === null || failure.error === 'QUEUE_FULL';
         if (result.error !== null && isWorse) failure = result;
         if (result.error === 'QUEUE_FULL') {
-          left += this.#deadLetter(topicId, message, { ...write, done: finish });
+          left++;
+          const run = (budget: WorkBudget): boolean => {
+            left += this.#deadLetter(topicId, message, { ...write, done: finish }, budget);
+            finish();
+            return true;
+          };
+          void turnsOf(this.#backend).run(run);
         }
         finish();
       },
@@ -177,12 +187,18 @@ export class RoutedPublisher {
   }
 
   /** Returns how many writes it has started for a message that a full queue refused. */
-  #deadLetter(topicId: TopicId, message: AmqpMessage, write: OrderedWrite): number {
+  #deadLetter(
+    topicId: TopicId,
+    message: AmqpMessage,
+    write: OrderedWrite,
+    budget: WorkBudget,
+  ): number {
     const letter = overflowLetter(
       this.#backend.image(),
       topicId,
       message,
       this.#backend.clock.wallMs(),
+      budget,
     );
     if (letter === null) return 0;
     const record = { ...write.record, headers: letter.headers };

@@ -4,7 +4,6 @@
  */
 import type { Offset } from '../../base/units.js';
 import type { Disposition, MessageState } from '../../delivery/dispatcher-calls.js';
-import type { Selector } from '../../delivery/filter/selector.js';
 import { LEASE_BYTES_MAX } from '../delivery/limits.js';
 import { deliveryOf } from '../delivery/thread-delivery.js';
 import { ask } from '../queues/dispatchers.js';
@@ -12,6 +11,7 @@ import type { ClientSession } from './client-session.js';
 import { asDestinationError } from './destination-error.js';
 import type { Feed } from './lease-source.js';
 import { isExpired } from './record-mapping.js';
+import type { RecordSelector } from './record-selector.js';
 import type { Held, Item, Sink, Source } from './source.js';
 
 const PAGE_OFFSETS_MAX = 1_024;
@@ -20,7 +20,7 @@ const SHOWN: readonly (MessageState | undefined)[] = ['available', 'leased', 're
 export class BrowseSource implements Source {
   readonly #session: ClientSession;
   readonly #sink: Sink;
-  readonly #selector: Selector | null;
+  readonly #selector: RecordSelector | null;
   #limit = 0;
   #unsettledCount = 0;
   #isPaused = false;
@@ -33,7 +33,7 @@ export class BrowseSource implements Source {
     session: ClientSession,
     sink: Sink,
     feeds: readonly Feed[],
-    selector: Selector | null,
+    selector: RecordSelector | null,
   ) {
     this.#session = session;
     this.#sink = sink;
@@ -113,17 +113,26 @@ export class BrowseSource implements Source {
       if (read.error !== null) throw read.error;
       runs.splice(0, read.records.length);
       const nowMs = backend.clock.wallMs();
-      const items = read.records.flatMap((record): Item | [] => {
+      const candidates = read.records.flatMap((record): Item | [] => {
         const destination = record && feed.destinationOf(record);
         if (!record || !destination || isExpired(record, nowMs)) return [];
-        if (this.#selector?.(record) === false) return [];
         const { state, attempts = 0 } = statuses[record.offset - from] ?? {};
         const redeliveryCount = Math.max(0, state === 'leased' ? attempts - 1 : attempts);
         return { topicId, partition, record, destination, isTopic, redeliveryCount, held: null };
       });
+      const items = await this.#select(candidates);
       service.sent(topicId, read.bytes, items.length);
       await this.#show(items);
     }
+  }
+
+  async #select(items: Item[]): Promise<Item[]> {
+    if (this.#selector === null) return items;
+    const selected: Item[] = [];
+    for (const item of items) {
+      if (await this.#selector(item.record, () => this.#isClosed)) selected.push(item);
+    }
+    return selected;
   }
 
   async #show(items: Item[]): Promise<void> {

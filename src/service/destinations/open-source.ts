@@ -1,11 +1,9 @@
 /** Authorizes a consumer, creates what it consumes from, and chooses its source. */
-import { LograftError } from '../../base/errors.js';
 import type { ClusterImage } from '../../control/image/image.js';
 import type { ConsumerRole } from '../../control/image/subscription-image.js';
 import { queueSubscription } from '../../control/image/topology/lookup.js';
 import { DEFAULT_VHOST, type Queue } from '../../control/image/topology/topology-types.js';
 import { headerText } from '../../delivery/attributes.js';
-import { compileSelector, type Selector } from '../../delivery/filter/selector.js';
 import type { Subscription } from '../../delivery/subscription.js';
 import { requireAll } from '../access/control-rules.js';
 import { queuePermissions } from '../access/topology-rules.js';
@@ -27,6 +25,7 @@ import { type Feed, LeaseSource } from './lease-source.js';
 import type { OwnedNames } from './owned-names.js';
 import { ensureQueue, existingQueue, sharedQueues } from './queue-catalog.js';
 import { SENDER_HEADER } from './record-mapping.js';
+import { type RecordSelector, recordSelectorOf } from './record-selector.js';
 import type { Sink, Source } from './source.js';
 import { queueNameOf } from './temporaries.js';
 import { isTopic, logNameOf, topicOf } from './topic-names.js';
@@ -47,7 +46,7 @@ export async function openSource(
   destination: Destination,
 ): Promise<Source> {
   const { session, options, sink } = request;
-  const selector = selectorOf(options);
+  const selector = recordSelectorOf(session.backend, options.selector ?? '');
   const all = partsOf(destination);
   const parts = all.filter((part) => !isAdvisory(part));
   if (parts.length === 0) return new LeaseSource(session.backend, sink, 0).open([], null);
@@ -69,15 +68,6 @@ export async function openSource(
 export function openVirtualQueue(session: ClientSession, queue: Destination): Promise<Feed> | null {
   const topic = virtualTopicOf(queue);
   return topic && subscribe(session, { name: queue.name, topics: [topic], queue });
-}
-
-function selectorOf({ selector }: ConsumeOptions): Selector | null {
-  try {
-    return compileSelector(selector ?? '');
-  } catch (error) {
-    if (!(error instanceof LograftError)) throw error;
-    throw new DestinationError('invalid-selector', error.message);
-  }
 }
 
 function leaseSource({ session, sink, options }: SourceRequest): LeaseSource {
@@ -154,7 +144,7 @@ function requireRead({ backend, service }: ClientSession, destination: Destinati
 async function openTopics(
   request: SourceRequest,
   topics: readonly Destination[],
-  selector: Selector | null,
+  selector: RecordSelector | null,
 ): Promise<Source> {
   const { session, options, clientId, senderId } = request;
   const [first, second] = topics as [Destination, ...Destination[]];
@@ -183,7 +173,7 @@ export function requireClientId(clientId: string | null): string {
 function openPosition(
   { session, names, senderId, options, sink }: SourceRequest,
   topics: readonly Destination[],
-  selector: Selector | null,
+  selector: RecordSelector | null,
 ): Promise<Source> {
   const { backend, service, node } = session;
   const [first, second] = topics as [Destination, ...Destination[]];
@@ -198,9 +188,9 @@ function openPosition(
   const only = second || hasWildcard(first) ? null : first;
   return TopicSource.open(backend, (temporary ? node : service).pubsub, sink, {
     patterns: topics.map(logNameOf),
-    isWanted: (record) =>
+    isWanted: (record, isCancelled) =>
       !(options.noLocal && headerText(record.headers, SENDER_HEADER) === senderId) &&
-      (selector?.(record) ?? true),
+      (selector?.(record, isCancelled) ?? true),
     destinationOf: (name) => only ?? topicOf(name),
     watchAccess: (onRevoked) => {
       if (service.access.isUnrestricted) return () => {};

@@ -20,7 +20,7 @@ const CATCH_UP_CHECK_MS = 5;
 
 export type TopicInterest = {
   readonly patterns: readonly string[];
-  isWanted(record: LogRecord): boolean;
+  isWanted(record: LogRecord, isCancelled: () => boolean): boolean | Promise<boolean>;
   destinationOf(name: string): Destination;
   /** Returns the function that cancels the watch. */
   watchAccess(onRevoked: (error: DestinationError) => void): () => void;
@@ -39,6 +39,10 @@ export class TopicSource implements Source {
   #unsettledCount = 0;
   #isPaused = false;
   #isClosed = false;
+  /** The selector is taking several turns for a record. The subscriber is paused meanwhile. */
+  #isSelecting = false;
+  #onUpdate: (() => void) | null = null;
+  readonly #isCancelled = (): boolean => this.#isClosed;
 
   static async open(
     backend: Backend,
@@ -68,7 +72,7 @@ export class TopicSource implements Source {
     this.#sink = sink;
     this.#interest = interest;
     this.#subscriber = pubsub.subscriber({
-      onMessage: (message) => this.#deliver(message),
+      onMessage: (message) => this.#offer(message),
       onClosed: ({ message }) => sink.onClosed(new DestinationError('unavailable', message)),
     });
     this.#stopWatching = interest.watchAccess((error) => sink.onClosed(error));
@@ -97,7 +101,8 @@ export class TopicSource implements Source {
       if (error instanceof LograftError) return null;
       throw error;
     });
-    while (end !== null && this.#hasCredit && this.#subscriber.position < end.offset) {
+    const isBehind = () => this.#isSelecting || this.#subscriber.position < (end?.offset ?? 0);
+    while (this.#hasCredit && isBehind()) {
       await new Promise<void>((resolve) => backend.clock.after(CATCH_UP_CHECK_MS, resolve));
     }
   }
@@ -117,6 +122,7 @@ export class TopicSource implements Source {
     this.#stopWatching();
     deliveryOf(this.#backend).ticker.delete(this.#checkNode);
     this.#subscriber.close();
+    this.#update();
   }
 
   /** Otherwise the client would wait in silence on a node that gets no records. */
@@ -130,12 +136,39 @@ export class TopicSource implements Source {
   }
 
   #update(): void {
-    if (this.#hasCredit) this.#subscriber.resume();
+    this.#onUpdate?.();
+    this.#onUpdate = null;
+    if (this.#hasCredit && !this.#isSelecting) this.#subscriber.resume();
     else if (!this.#isClosed) this.#subscriber.pause();
   }
 
+  #offer(record: TopicMessage): void {
+    const isWanted = this.#interest.isWanted(record, this.#isCancelled);
+    if (isWanted === true) this.#deliver(record);
+    else if (isWanted !== false) void this.#awaitSelector(record, isWanted);
+  }
+
+  async #awaitSelector(record: TopicMessage, verdict: Promise<boolean>): Promise<void> {
+    this.#isSelecting = true;
+    this.#update();
+    try {
+      const isWanted = await verdict;
+      // A pull that has timed out meanwhile must not get the record.
+      while (isWanted && !this.#hasCredit && !this.#isClosed) {
+        await new Promise<void>((resolve) => {
+          this.#onUpdate = resolve;
+        });
+      }
+      this.#isSelecting = false;
+      if (isWanted && !this.#isClosed) this.#deliver(record);
+      else this.#update();
+    } catch (error) {
+      this.#backend.reportError('consumer', error, {});
+      this.#sink.onClosed(new DestinationError('illegal-state', 'the consumer has failed'));
+    }
+  }
+
   #deliver(record: TopicMessage): void {
-    if (!this.#interest.isWanted(record)) return;
     const destination = this.#interest.destinationOf(record.name);
     const topicId = this.#topicId;
     this.#unsettledCount++;

@@ -122,7 +122,7 @@ export class SessionSender implements TopicListener {
     const { stored, clientId } = this.#session;
     let qos = -1;
     let isRetained = false;
-    let identifiers = NO_IDENTIFIERS;
+    let found: number[] | undefined;
     for (const subscription of stored.values()) {
       const { pattern, startOffset, identifier } = subscription;
       if (startOffset === null || (offset >= 0 && offset < startOffset)) continue;
@@ -130,8 +130,11 @@ export class SessionSender implements TopicListener {
       if (subscription.isNoLocal && isFrom(headers, clientId)) continue;
       qos = Math.max(qos, subscription.qos);
       isRetained ||= subscription.isRetainAsPublished && hasRetainFlag(headers);
-      if (identifier !== null) identifiers = [...identifiers, identifier];
+      if (identifier === null) continue;
+      found ??= [];
+      found.push(identifier);
     }
+    const identifiers = found ?? NO_IDENTIFIERS;
     return qos < 0 ? null : { qos: Math.min(qos, qosOf(headers)) as Qos, isRetained, identifiers };
   }
 

@@ -10,6 +10,7 @@
  */
 import { LograftError } from '../../base/errors.js';
 import type { Offset, TopicId } from '../../base/units.js';
+import { BYTES_PER_STEP, TURN_STEPS, type WorkBudget } from '../../base/work-budget.js';
 import { PatternTrie } from '../../delivery/filter/pattern-trie.js';
 import { matchesPattern, PUBSUB_TOPIC } from '../../delivery/filter/topic-patterns.js';
 import type { Warn } from '../../observability/rate-limited-warning.js';
@@ -18,8 +19,8 @@ import { type MessagePage, MessagePages } from './message-pages.js';
 import type { TopicMessage } from './pubsub-types.js';
 import type { LogEnd } from './shared-log.js';
 
-/** Matches per turn of the event loop, which also runs Raft. */
-const STEP_MATCHES = 4_096;
+/** A turn of the event loop, which also runs Raft, has about 4,000 ordinary matches. */
+const MATCH_STEPS = 100;
 /** Up to this many patterns are tested one by one, since the trie also finds live subscribers. */
 const SCANNED_PATTERNS_MAX = 32;
 /** For a shorter time, a deposed leader may report a log that ends too early. */
@@ -130,15 +131,17 @@ export class LogTail {
   }
 
   async #serveLive(page: MessagePage): Promise<void> {
-    let matchCount = 0;
+    const budget = { left: TURN_STEPS };
     for (let at = indexOf(page, this.#offset); at < page.messages.length; at++) {
       const message = page.messages[at] as TopicMessage;
-      const matches = this.#trie.match(message.name);
-      for (const entry of matches) if (entry.cursor.mode === 'live') this.#offer(entry, message);
+      const matches = this.#trie.match(message.name, budget);
+      for (const entry of matches) {
+        if (entry.cursor.mode === 'live') this.#offer(entry, message, budget);
+      }
       this.#offset = message.offset + 1;
-      matchCount += matches.length;
-      if (matchCount < STEP_MATCHES) continue;
-      matchCount = 0;
+      budget.left -= matches.length * MATCH_STEPS;
+      if (budget.left > 0) continue;
+      budget.left = TURN_STEPS;
       await this.#nextTurn();
     }
     this.#offset = page.nextOffset;
@@ -149,14 +152,14 @@ export class LogTail {
     while (this.#behind.size > 0) {
       await this.#nextTurn();
       // Subscribers that stopped within a page are cheap to serve, so a turn serves several.
-      for (let budget = STEP_MATCHES; budget > 0; ) {
+      for (const budget = { left: TURN_STEPS }; budget.left > 0; ) {
         const [first] = this.#behind;
         if (first === undefined) break;
         const { offset } = first;
         if (this.#maybeJoinTail(first)) continue;
         const page = await this.#pages.read(offset);
         if (page !== null && page.nextOffset > offset) {
-          budget -= this.#serveBehind(page, budget);
+          this.#serveBehind(page, budget);
           continue;
         }
         // An open transaction or a corrupt batch holds up only those who have reached it.
@@ -167,10 +170,9 @@ export class LogTail {
     this.#isCatchingUp = false;
   }
 
-  /** Returns the work that it did, in matches. */
-  #serveBehind(page: MessagePage, budget: number): number {
+  #serveBehind(page: MessagePage, budget: WorkBudget): void {
     const served = this.#served;
-    let work = 1 + this.#behind.size / SCANNED_PATTERNS_MAX;
+    budget.left -= MATCH_STEPS * (1 + this.#behind.size / SCANNED_PATTERNS_MAX);
     let offset = page.nextOffset;
     let patternCount = 0;
     for (const cursor of this.#behind) {
@@ -186,10 +188,11 @@ export class LogTail {
       const message = page.messages[at++] as TopicMessage;
       const matches =
         few?.filter(({ pattern }) => matchesPattern(pattern, message.name)) ??
-        this.#trie.match(message.name);
-      for (const entry of matches) if (served.has(entry.cursor)) this.#offer(entry, message);
-      work += 1 + matches.length;
-      if (work >= budget) break;
+        this.#trie.match(message.name, budget);
+      for (const entry of matches)
+        if (served.has(entry.cursor)) this.#offer(entry, message, budget);
+      budget.left -= MATCH_STEPS * (1 + matches.length) + message.name.length;
+      if (budget.left <= 0) break;
     }
     offset = page.messages[at]?.offset ?? page.nextOffset;
     for (const cursor of served) {
@@ -197,7 +200,6 @@ export class LogTail {
       if (!this.#maybeJoinTail(cursor)) this.#requeue(cursor);
     }
     served.clear();
-    return work;
   }
 
   #maybeJoinTail(cursor: Cursor): boolean {
@@ -212,8 +214,10 @@ export class LogTail {
     this.#behind.add(cursor);
   }
 
-  #offer({ cursor, startOffset }: CursorPattern, message: TopicMessage): void {
+  #offer({ cursor, startOffset }: CursorPattern, message: TopicMessage, budget: WorkBudget): void {
     if (message.offset < cursor.offset || message.offset < startOffset) return;
+    // An MQTT session compares the name with each of its patterns.
+    budget.left -= (cursor.patterns.size * message.name.length) / BYTES_PER_STEP;
     cursor.offset = message.offset + 1;
     cursor.deliver(message, this.topicId);
   }

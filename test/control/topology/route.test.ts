@@ -4,10 +4,11 @@ import * as assert from 'uvu/assert';
 import { Prng } from '#src/base/prng.js';
 import type { ClusterImage } from '#src/control/image/image.js';
 import { findExchange } from '#src/control/image/topology/lookup.js';
-import { route } from '#src/control/image/topology/route.js';
+import { type Routes, route } from '#src/control/image/topology/route.js';
 import type { Arguments, Exchange } from '#src/control/image/topology/topology-types.js';
 import { TestController } from './test-controller.js';
 import { bind, deleteQueue, exchange, queue, VHOST } from './topology-model.js';
+import { ROUTING_STEPS_MAX } from '#src/control/limits.js';
 
 const QUEUES = ['a', 'b', 'c', 'd'].map((name) => queue(name));
 
@@ -21,7 +22,13 @@ function routed(
 ): string {
   const field = (key: string) => headers[key];
   const message = { routingKeys: keys.split(','), header: field, property: field };
-  const routes = route(image, findExchange(image, VHOST, name) as Exchange, message, isDue);
+  const routes = route(
+    image,
+    findExchange(image, VHOST, name) as Exchange,
+    message,
+    { left: 0 },
+    isDue,
+  ) as Routes;
   const names = [...routes.queues, ...routes.delayed].map((each) => each.name);
   return names.sort().join('');
 }
@@ -57,6 +64,28 @@ test('topic matching agrees with a naive matcher while bindings come and go', ()
       assert.is(routed(c, 'amq.topic', key), names.sort().join(''), `${key} ${[...patterns]}`);
     }
   }
+});
+
+test('routing that takes too much work is refused, and nested headers must be equal', () => {
+  const c = new TestController(...QUEUES, bind('amq.headers', 'a', '', { h: { k: [1] } }));
+  for (let i = 0; i < 20; i++) c.apply(bind('amq.topic', 'b', `${'#.a.'.repeat(60)}${i}`));
+  for (let i = 0; i < 5; i++)
+    c.apply(bind('amq.topic', 'c', `${'*.'.repeat(i)}${'#.a.'.repeat(60)}`));
+  const key = `${'a.'.repeat(125)}7`;
+  assert.is(routed(c, 'amq.topic', key), 'b');
+  const none = () => undefined;
+  const message = { routingKeys: new Array(500).fill(key), header: none, property: none };
+  const budget = { left: 0 };
+  assert.is(
+    route(c.image, findExchange(c.image, VHOST, 'amq.topic') as Exchange, message, budget),
+    null,
+  );
+  assert.ok(-budget.left < 1.1 * ROUTING_STEPS_MAX);
+  const values = [{ k: [1] }, { k: [1], l: 2 }, { k: { 0: 1 } }, { k: [1, 1] }, {}];
+  assert.equal(
+    values.map((h) => routed(c, 'amq.headers', '', { h })),
+    ['a', '', '', '', ''],
+  );
 });
 
 test('a pattern of many wildcards does not backtrack, and older images still route', () => {

@@ -84,7 +84,7 @@ export class FakeSource {
     const headers = Object.entries(properties).map(([key, value]) => {
       return { key, value: Buffer.from(String(value)) };
     });
-    return compileClassifier(classifier)({ timestamp, headers });
+    return compileClassifier(classifier)({ timestamp, headers }, { left: 0 }) as number;
   }
 
   #take(request: TakeRequest): Taken {

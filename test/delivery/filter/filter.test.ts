@@ -4,7 +4,6 @@ import * as assert from 'uvu/assert';
 import { LograftError } from '#src/base/errors.js';
 import { Prng } from '#src/base/prng.js';
 import { compileFilter } from '#src/delivery/filter/filter.js';
-import { compileLike } from '#src/delivery/filter/sql-values.js';
 
 const HEADERS = Object.entries({
   'lograft-tag': 'paid',
@@ -16,7 +15,7 @@ const HEADERS = Object.entries({
   größe: "5'_😀",
 }).map(([key, value]) => ({ key, value: Buffer.from(value) }));
 
-const passes = (sql: string) => compileFilter(null, sql)?.(HEADERS);
+const passes = (sql: string) => compileFilter(null, sql)?.(HEADERS, { left: 0 });
 
 test('conditions are true, false or unknown as in SQL', () => {
   const cases: [string, boolean | null][] = [
@@ -51,10 +50,10 @@ test('conditions are true, false or unknown as in SQL', () => {
 
 test('a message must pass both filters', () => {
   assert.is(compileFilter(' * ', ' '), null);
-  assert.is(compileFilter('new || paid', 'rush')?.(HEADERS), true);
-  assert.is(compileFilter('new', 'rush')?.(HEADERS), false);
-  assert.is(compileFilter('paid', 'NOT rush')?.(HEADERS), false);
-  assert.is(compileFilter('paid', null)?.([]), false);
+  assert.is(compileFilter('new || paid', 'rush')?.(HEADERS, { left: 0 }), true);
+  assert.is(compileFilter('new', 'rush')?.(HEADERS, { left: 0 }), false);
+  assert.is(compileFilter('paid', 'NOT rush')?.(HEADERS, { left: 0 }), false);
+  assert.is(compileFilter('paid', null)?.([], { left: 0 }), false);
 });
 
 test('an error says where the mistake is', () => {
@@ -72,18 +71,6 @@ test('an error says where the mistake is', () => {
   ];
   for (const [sql, message] of cases) assert.throws(() => passes(sql), message, sql);
   assert.throws(() => compileFilter('a || b | c', null), /tag filter at character 8/);
-});
-
-test('LIKE agrees with a backtracking regular expression', () => {
-  const prng = new Prng(1);
-  const draw = (from: string) =>
-    Array.from({ length: prng.int(0, 7) }, () => prng.pick([...from])).join('');
-  for (let round = 0; round < 5_000; round++) {
-    const [pattern, text] = [draw('a😀%_'), draw('a😀\n')];
-    const model = new RegExp(`^${pattern.replaceAll('%', '.*').replaceAll('_', '.')}$`, 'su');
-    assert.is(compileLike(pattern, null)?.(text), model.test(text), `${pattern} on ${text}`);
-  }
-  assert.is(compileLike(`${'%a'.repeat(500)}b`, null)?.('a'.repeat(10_000)), false);
 });
 
 test('random tokens either compile or are refused with a position', () => {

@@ -41,10 +41,10 @@ const TYPED = {
 
 /** Null for unknown. The classifier has to agree. */
 function evaluate(selector: string, record: SelectedRecord): boolean | null {
-  const matches = compileSelector(selector)?.(record);
+  const matches = compileSelector(selector)?.(record, { left: 0 });
   const { classifier, label } = selectionOf(selector);
-  assert.is(compileClassifier(classifier)(record) === label, matches, selector);
-  return matches || (compileSelector(`NOT (${selector})`)?.(record) ? false : null);
+  assert.is(compileClassifier(classifier)(record, { left: 0 }) === label, matches, selector);
+  return matches || (compileSelector(`NOT (${selector})`)?.(record, { left: 0 }) ? false : null);
 }
 
 test('typed properties are compared as they are, and untyped ones are converted', () => {
@@ -72,7 +72,7 @@ test('typed properties are compared as they are, and untyped ones are converted'
   for (const [selector, ...expected] of cases) {
     assert.equal([evaluate(selector, TYPED), evaluate(selector, UNTYPED)], expected, selector);
   }
-  assert.is(compileSelector('convert_string_expressions:orders > 1')?.(TYPED), true);
+  assert.is(compileSelector('convert_string_expressions:orders > 1')?.(TYPED, { left: 0 }), true);
   assert.is(evaluate('orders > 1', recordOf({ orders: '2', 'jms-types': '[' })), true);
 });
 
@@ -107,19 +107,19 @@ test('a subscription filters by key, selector and an excluded header', () => {
     compileRecordFilter(filterSettingsOf(configs));
   const passes = compile(
     filterConfigs({
-      keyPatterns: ['+/eu', 'a,b/#'],
+      keyPatterns: ['+/eu', 'a,b/#', ...'12345678'],
       selector: 'size > 1',
       excluded: { header: 'origin', value: 'c=1' },
     }),
   );
   const keys = ['x/eu', 'a,b', 'a,b/c/d', 'x/us', '$SYS/eu', null];
   assert.equal(
-    keys.filter((key) => passes?.(recordOf({ size: '2', origin: 'c' }, key))),
+    keys.filter((key) => passes?.(recordOf({ size: '2', origin: 'c' }, key), { left: 0 })),
     keys.slice(0, 3),
   );
-  assert.is(passes?.(recordOf({ size: '1' }, 'x/eu')), false);
-  assert.is(passes?.(recordOf({ size: '2', origin: 'c=1' }, 'x/eu')), false);
-  assert.is(compile({ 'filter.keys': '#' })?.(recordOf({})), true);
+  assert.is(passes?.(recordOf({ size: '1' }, 'x/eu'), { left: 0 }), false);
+  assert.is(passes?.(recordOf({ size: '2', origin: 'c=1' }, 'x/eu'), { left: 0 }), false);
+  assert.is(compile({ 'filter.keys': '#' })?.(recordOf({}), { left: 0 }), true);
   assert.is(compile(filterConfigs({ selector: ' ' })), null);
   for (const patterns of ['a/#/b', '[]', '[1]', '[a']) {
     assert.throws(() => compile({ 'filter.keys': patterns }), /filter\.keys/);

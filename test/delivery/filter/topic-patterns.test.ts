@@ -79,7 +79,7 @@ test('the matcher, the prefix and the trie agree with a naive matcher', () => {
     const name = text(words) || 'a';
     const patterns = entries.map(({ pattern }) => pattern).sort();
     const expected = patterns.filter((pattern) => naiveMatch(pattern, name));
-    const found = trie.match(name).map(({ pattern }) => pattern);
+    const found = trie.match(name, { left: 0 }).map(({ pattern }) => pattern);
     const matched = patterns.filter((pattern) => matchesPattern(pattern, name));
     assert.equal([found.sort(), matched], [expected, expected], name);
     assert.ok(expected.every((pattern) => name.startsWith(literalPrefix(pattern))));

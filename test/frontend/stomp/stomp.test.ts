@@ -173,6 +173,28 @@ test('topics: wildcards, selectors, noLocal and UNSUBSCRIBE', async () => {
   assert.is(await local.call('UNSUBSCRIBE', { id: 's' }), 'no subscription matched');
 });
 
+test('a selector that takes many turns gets exactly its messages, in order', async () => {
+  const selector = `x LIKE '%${'a_'.repeat(2_000)}b%'`;
+  const durable = await stomp.open(2, { 'client-id': 'costly' });
+  const name = { 'activemq.subscriptionName': 'costly' };
+  await durable.must('SUBSCRIBE', { id: 's', destination: '/topic/costly', selector, ...name });
+  const topic = await subscriber(0, '/topic/costly', { selector });
+  const producer = await stomp.open(1);
+  for (const destination of ['/topic/costly', '/queue/costly']) {
+    for (const [n, last] of [...'bcbb'].entries()) {
+      const x = 'a'.repeat(n === 3 ? 4_000 : 20_000) + last;
+      await producer.must('SEND', { destination, x, n });
+    }
+  }
+  const receive = async (client: RawClient) => {
+    for (const n of '023') assert.is((await client.next()).headers['n'], n);
+  };
+  await receive(topic);
+  await receive(durable);
+  await receive(await subscriber(1, '/queue/costly', { selector, browser: 'true' }));
+  await receive(await subscriber(2, '/queue/costly', { selector }));
+});
+
 test('a durable subscription keeps messages for its client id, on any node', async () => {
   const durable = { id: 's', destination: '/topic/news', 'activemq.subscriptionName': 'daily' };
   const first = await stomp.open(0, { 'client-id': 'reader' });

@@ -1,11 +1,13 @@
 /** The matching rule of each exchange type, over the bindings of one exchange. */
-import { isDeepStrictEqual } from 'node:util';
 import { fnv1a } from '../../../base/hash.js';
-import { TopicTrie } from './topic-trie.js';
+import { WildcardTrie } from '../../../base/wildcard-trie.js';
+import type { WorkBudget } from '../../../base/work-budget.js';
 import type { Argument, Arguments, Binding, Exchange, RoutingType } from './topology-types.js';
 
 export const HASH_PROPERTIES = ['message_id', 'correlation_id', 'timestamp'] as const;
 export const MATCH_MODES = ['all', 'any', 'all-with-x', 'any-with-x'];
+
+const LOOKUP_STEPS = 4;
 
 type HashProperty = (typeof HASH_PROPERTIES)[number];
 
@@ -19,14 +21,18 @@ export type MessageFields = {
 export type Matcher = {
   add(binding: Binding): void;
   delete(binding: Binding): void;
-  match(message: MessageFields): readonly Binding[];
+  /** Charges the budget. If that is used up, it may return null. */
+  match(message: MessageFields, budget: WorkBudget): readonly Binding[] | null;
 };
+
+/** The number of entries in each table or array of a message's headers. */
+const sizes = new WeakMap<Arguments, number>();
 
 const MATCHERS: Record<RoutingType, (exchangeArguments: Arguments) => Matcher> = {
   direct: directMatcher,
   fanout: () => filterMatcher(() => () => true),
   headers: () => filterMatcher(headersFilter),
-  topic: () => new TopicTrie(),
+  topic: topicMatcher,
   'x-consistent-hash': hashMatcher,
 };
 
@@ -49,7 +55,8 @@ function directMatcher(): Matcher {
       const bindings = byKey.get(binding.routingKey);
       if (bindings?.delete(binding) && bindings.size === 0) byKey.delete(binding.routingKey);
     },
-    match({ routingKeys }) {
+    match({ routingKeys }, budget) {
+      budget.left -= routingKeys.length * LOOKUP_STEPS;
       const matches: Binding[] = [];
       for (const key of routingKeys.length === 1 ? routingKeys : new Set(routingKeys)) {
         for (const binding of byKey.get(key) ?? []) matches.push(binding);
@@ -59,16 +66,26 @@ function directMatcher(): Matcher {
   };
 }
 
-type Filter = (message: MessageFields) => boolean;
+function topicMatcher(): Matcher {
+  const trie = new WildcardTrie<Binding>('.', '*');
+  return {
+    add: (binding) => trie.add(binding.routingKey, binding),
+    delete: (binding) => trie.delete(binding.routingKey, binding),
+    match: ({ routingKeys }, budget) => trie.match(routingKeys, budget, 0),
+  };
+}
+
+type Condition = (message: MessageFields) => boolean;
+type Filter = (message: MessageFields, budget: WorkBudget) => boolean;
 
 function filterMatcher(compile: (bindingArguments: Arguments) => Filter): Matcher {
   const filters = new Map<Binding, Filter>();
   return {
     add: (binding) => filters.set(binding, compile(binding.arguments)),
     delete: (binding) => filters.delete(binding),
-    match(message) {
+    match(message, budget) {
       const matches: Binding[] = [];
-      for (const [binding, accepts] of filters) if (accepts(message)) matches.push(binding);
+      for (const [binding, accepts] of filters) if (accepts(message, budget)) matches.push(binding);
       return matches;
     },
   };
@@ -78,13 +95,39 @@ function filterMatcher(compile: (bindingArguments: Arguments) => Filter): Matche
 function headersFilter({ 'x-match': mode = 'all', ...wanted }: Arguments): Filter {
   const conditions = Object.entries(wanted)
     .filter(([name]) => String(mode).endsWith('-with-x') || !name.startsWith('x-'))
-    .map(([name, value]): Filter => {
+    .map(([name, value]): Condition => {
       if (value === null) return (message) => message.header(name) !== undefined;
-      return (message) => isDeepStrictEqual(message.header(name), value);
+      return (message) => isEqual(message.header(name), value);
     });
-  return String(mode).startsWith('any')
-    ? (message) => conditions.some((holds) => holds(message))
-    : (message) => conditions.every((holds) => holds(message));
+  const isAny = String(mode).startsWith('any');
+  return (message, budget) => {
+    const holds = (condition: Condition): boolean => {
+      budget.left -= LOOKUP_STEPS;
+      return condition(message);
+    };
+    return isAny ? conditions.some(holds) : conditions.every(holds);
+  };
+}
+
+/** Takes time by the size of the binding's value, however large the header is. */
+function isEqual(header: Argument | undefined, wanted: Argument): boolean {
+  if (!isNested(header) || !isNested(wanted)) return header === wanted;
+  if (Array.isArray(header) !== Array.isArray(wanted)) return false;
+  const entries = Object.entries(wanted);
+  return (
+    sizeOf(header) === entries.length &&
+    entries.every(([key, value]) => Object.hasOwn(header, key) && isEqual(header[key], value))
+  );
+}
+
+function isNested(value: Argument | undefined): value is Arguments {
+  return typeof value === 'object' && value !== null;
+}
+
+function sizeOf(value: Arguments): number {
+  const size = sizes.get(value) ?? Object.keys(value).length;
+  sizes.set(value, size);
+  return size;
 }
 
 /**
@@ -103,8 +146,10 @@ function hashMatcher({ 'hash-header': header, 'hash-property': property }: Argum
       targets.set(binding, { seed, weight: Number(binding.routingKey) });
     },
     delete: (binding) => targets.delete(binding),
-    match(message) {
-      const hash = fnv1a(JSON.stringify(hashedValue(message) ?? null));
+    match(message, budget) {
+      const text = JSON.stringify(hashedValue(message) ?? null);
+      const hash = fnv1a(text);
+      budget.left -= text.length + targets.size * LOOKUP_STEPS;
       let best: Binding | undefined;
       let bestScore = 0;
       for (const [binding, { seed, weight }] of targets) {

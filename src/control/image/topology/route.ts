@@ -2,6 +2,8 @@
  * Routes a message through exchanges to queues. The result depends only on the image and the
  * message. Each exchange is visited once, so bindings and alternate exchanges may form cycles.
  */
+import type { WorkBudget } from '../../../base/work-budget.js';
+import { ROUTING_STEPS_MAX } from '../../limits.js';
 import type { ClusterImage } from '../image.js';
 import { findExchange, findQueue } from './lookup.js';
 import { createMatcher, type Matcher, type MessageFields } from './matchers.js';
@@ -25,19 +27,40 @@ const NO_BINDINGS: readonly Binding[] = [];
 
 const indexes = new WeakMap<Exchange, Index>();
 
-/** `isDue`: `first` is a delayed exchange that has already held the message. */
+export const ROUTING_TOO_COSTLY =
+  'routing the message takes too much work: use fewer CC and BCC keys, or simpler bindings';
+
+/**
+ * Charges the budget, and returns null if the message alone takes more than the limit. `isDue`:
+ * `first` is a delayed exchange that has already held the message.
+ */
 export function route(
   image: ClusterImage,
   first: Exchange,
   message: Routable,
+  budget: WorkBudget,
   isDue = false,
-): Routes {
+): Routes | null {
   const { vhost } = first;
   // The most common case cannot have duplicates, so it needs no sets.
   if (first.name === '' && message.routingKeys.length === 1) {
     const queue = findQueue(image, vhost, message.routingKeys[0] as string);
     return { queues: queue === undefined ? [] : [queue], delayed: [] };
   }
+  const own = { left: ROUTING_STEPS_MAX };
+  const routes = search(image, first, message, own, isDue);
+  budget.left -= ROUTING_STEPS_MAX - own.left;
+  return routes;
+}
+
+function search(
+  image: ClusterImage,
+  first: Exchange,
+  message: Routable,
+  budget: WorkBudget,
+  isDue: boolean,
+): Routes | null {
+  const { vhost } = first;
   const queues = new Set<Queue>();
   const delayed: Exchange[] = [];
   // Iteration also visits the exchanges that it adds.
@@ -48,7 +71,8 @@ export function route(
     } else if (exchange.type === 'x-delayed-message' && !isDue && delayOf(message) > 0) {
       delayed.push(exchange);
     } else {
-      const matches = matcherOf(image, exchange).match(message);
+      const matches = matcherOf(image, exchange).match(message, budget);
+      if (matches === null || budget.left < 0) return null;
       for (const { destinationType, destination } of matches) {
         if (destinationType === 'queue') addFound(queues, findQueue(image, vhost, destination));
         else addFound(exchanges, findExchange(image, vhost, destination));

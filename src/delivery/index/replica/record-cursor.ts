@@ -4,6 +4,7 @@
  */
 import { LograftError } from '../../../base/errors.js';
 import type { Offset } from '../../../base/units.js';
+import { BYTES_PER_STEP, type WorkBudget } from '../../../base/work-budget.js';
 import {
   BATCH_HEADER_BYTES,
   CODEC_MASK,
@@ -16,11 +17,9 @@ import {
 import { RecordFramer } from '../../../records/record-framer.js';
 import { type LogRecord, readRecord } from '../../../records/records.js';
 import { VarintReader } from '../../../records/varint.js';
-import { MESSAGE_WORK, type WorkBudget } from '../select/indexed-log.js';
+import { MESSAGE_WORK } from '../select/indexed-log.js';
 import { blocksOf } from './decompressors.js';
 
-/** Reading or decompressing this many bytes is one unit of work. */
-export const BYTES_PER_WORK = 16;
 /** Bounds the memory of one decoded record. The headers of a record with more are ignored. */
 const HEADERS_MAX = 65_536;
 const NO_RECORDS = new VarintReader(new Uint8Array(), 0, 0);
@@ -108,7 +107,7 @@ export class RecordCursor {
       const next = this.#laterReaders?.next();
       if (next?.done === false) {
         this.#reader = next.value;
-        budget.left -= (next.value.end - next.value.at) / BYTES_PER_WORK;
+        budget.left -= (next.value.end - next.value.at) / BYTES_PER_STEP;
         return true;
       }
       this.#laterReaders = null;

@@ -1,14 +1,14 @@
 /** Reads the committed records of a local replica, in any role. Runs on the shard thread. */
 import { LograftError } from '../../../base/errors.js';
 import type { Offset } from '../../../base/units.js';
+import { BYTES_PER_STEP, type WorkBudget } from '../../../base/work-budget.js';
 import { recordChecksum } from '../../../native/checksum.js';
 import type { Warn } from '../../../observability/rate-limited-warning.js';
 import type { Partition } from '../../../partition/partition.js';
 import { type ReadRange, readVerifiedBytes } from '../../../partition/range-bytes.js';
 import type { LogRecord } from '../../../records/records.js';
 import type { AbortedTransaction } from '../../../records/transaction-marker.js';
-import type { WorkBudget } from '../select/indexed-log.js';
-import { BYTES_PER_WORK, RecordCursor } from './record-cursor.js';
+import { RecordCursor } from './record-cursor.js';
 
 const SCAN_BYTES = 256 << 10;
 const LOOKUP_BYTES = 16 << 10;
@@ -49,7 +49,7 @@ export class ReplicaRecords {
       const range = log.locate(offset, bytesMax, replica.highWatermark);
       if (range === null)
         return new RecordCursor(new Uint8Array(), offset, replica.highWatermark, warn);
-      this.budget.left -= range.length / BYTES_PER_WORK;
+      this.budget.left -= range.length / BYTES_PER_STEP;
       const bytes = readVerifiedBytes(range, this.#ports.readRange, recordChecksum);
       return new RecordCursor(bytes, offset, range.nextOffset, warn);
     } catch (error) {

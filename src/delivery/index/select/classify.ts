@@ -1,14 +1,13 @@
 /** Labels tracked messages for the selectors of a subscription's consumers. Pure. */
 import type { Offset } from '../../../base/units.js';
+import { TURN_STEPS } from '../../../base/work-budget.js';
 import type { LogRecord } from '../../../records/records.js';
+import { readStepsOf } from '../../attributes.js';
 import { compileClassifier, NO_LABEL } from '../../filter/classifier.js';
 import type { ClassifyRequest } from '../../message-source.js';
 import { type IndexedLog, MESSAGE_WORK } from './indexed-log.js';
 
-/** A few milliseconds. A log in memory has no budget of its own. */
-const WORK_MAX = 400_000;
-
-/** Stops early if the budget runs out, but always labels one message. */
+/** Stops early if the budget runs out, but always works on one message. */
 export function classify(log: IndexedLog, { position, batches }: ClassifyRequest): number[][] {
   const { budget } = log;
   const records = new Map<Offset, LogRecord | null>();
@@ -17,14 +16,17 @@ export function classify(log: IndexedLog, { position, batches }: ClassifyRequest
     if (!records.has(offset)) records.set(offset, log.recordAt(offset));
     return records.get(offset) ?? null;
   };
-  budget.left = Math.min(budget.left, WORK_MAX);
+  // A log in memory has no budget of its own.
+  budget.left = Math.min(budget.left, TURN_STEPS);
   return batches.map(({ classifier, offsets }) => {
     const labels: number[] = [];
     for (const offset of offsets) {
       if (budget.left <= 0 && records.size > 0) break;
       const record = recordAt(offset);
-      labels.push(record === null ? NO_LABEL : compileClassifier(classifier)(record));
-      budget.left -= MESSAGE_WORK + classifier.length / 4;
+      const label = record === null ? NO_LABEL : compileClassifier(classifier)(record, budget);
+      if (label === null) break;
+      labels.push(label);
+      budget.left -= MESSAGE_WORK + (record === null ? 0 : readStepsOf(record.headers));
     }
     return labels;
   });

@@ -1,5 +1,6 @@
 /** What message selection needs of a log, which may be a partition or live in memory. Pure. */
 import type { LeaderEpoch, Offset, WallMs } from '../../../base/units.js';
+import type { WorkBudget } from '../../../base/work-budget.js';
 import type { LogRecord } from '../../../records/records.js';
 import type { EpochEnd } from '../../message-source.js';
 import { type Chunk, chunkIndexOf } from '../chunks/chunk.js';
@@ -32,9 +33,6 @@ export type IndexedLog = {
   isAborted(producerId: number, offset: Offset): boolean;
   recordAt(offset: Offset): LogRecord | null;
 };
-
-/** The work that a step may still do, in units of one scanned row. */
-export type WorkBudget = { left: number };
 
 /** The work of handling one message. */
 export const MESSAGE_WORK = 32;

@@ -1,4 +1,5 @@
 /** Shows messages without taking them. Pure. */
+import { hasFilter } from '../../filter/record-filter.js';
 import type {
   BrowseRequest,
   LocatedMessage,
@@ -38,18 +39,25 @@ export function browse(log: IndexedLog, request: BrowseRequest): readonly Messag
   return runs;
 }
 
+/** With a filter, it returns only the first of the offsets if the budget runs out. */
 export function locate(log: IndexedLog, request: LocateRequest): (LocatedMessage | null)[] {
   const { position, policy, offsets } = request;
   const cursors = new Cursors(log, position);
   const skipReasonOf = skipReasons(log, policy);
-  return offsets.map((offset) => {
+  const located: (LocatedMessage | null)[] = [];
+  for (const offset of offsets) {
+    if (log.budget.left <= 0 && located.length > 0 && hasFilter(policy)) break;
     const entry = entryAt(log, offset) ?? entryBeforeIndex(log, offset);
-    if (entry === null) return null;
-    const skipReason = skipReasonOf(entry);
-    if (skipReason === 'compacted') return null;
+    const skipReason = entry && skipReasonOf(entry);
+    if (skipReason === 'undecided') break;
+    if (entry === null || skipReason === 'compacted') {
+      located.push(null);
+      continue;
+    }
     const isTaken = cursors.isTaken(entry.priority, entry.dueAtMs, offset);
-    return { ...runOf(entry, policy), timestamp: entry.timestamp, isTaken, skipReason };
-  });
+    located.push({ ...runOf(entry, policy), timestamp: entry.timestamp, isTaken, skipReason });
+  }
+  return located;
 }
 
 /** The index starts where the first subscription does, which may be after the log start. */

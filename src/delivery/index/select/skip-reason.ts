@@ -10,7 +10,8 @@ import { OFFSET } from '../chunks/row.js';
 import { countThrough } from '../chunks/table.js';
 import { type Entry, entryAt, type IndexedLog, MESSAGE_WORK } from './indexed-log.js';
 
-export type SkipReason = LocatedMessage['skipReason'] | 'compacted';
+/** `undecided`: the filter needs another turn, and the budget is used up. */
+export type SkipReason = LocatedMessage['skipReason'] | 'compacted' | 'undecided';
 
 const filters = new CompileCache<RecordFilter | null>();
 
@@ -22,7 +23,12 @@ export function skipReasons(log: IndexedLog, policy: DeliveryPolicy): (entry: En
     if (filter !== null || entry.offset < log.compactedOffset) {
       const record = log.recordAt(entry.offset);
       if (record === null) return 'compacted';
-      if (filter?.(record) === false) return 'filtered';
+      const verdict = filter === null || filter(record, log.budget);
+      if (verdict === false) return 'filtered';
+      if (verdict === null) {
+        log.budget.left = Math.min(log.budget.left, 0);
+        return 'undecided';
+      }
     }
     return isDuplicate(log, policy, entry) ? 'duplicate' : null;
   };

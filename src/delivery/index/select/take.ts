@@ -72,8 +72,7 @@ class Take {
         this.#wakeAtMs = Math.min(this.#wakeAtMs, expiryOf(entry, policy));
         break;
       }
-      queue.pop(entry);
-      this.#add(entry);
+      if (this.#add(entry)) queue.pop(entry);
     }
     queue.finish();
     this.#wakeAtMs = Math.min(this.#wakeAtMs, queue.delayed.upcoming?.dueAtMs ?? Infinity);
@@ -85,21 +84,23 @@ class Take {
       this.#cursors.raiseFloor();
       const entry = entryAt(this.#log, this.#cursors.floor);
       if (entry === null) return;
-      this.#cursors.floor = entry.offset + 1;
-      this.#add(entry);
+      if (this.#add(entry)) this.#cursors.floor = entry.offset + 1;
     }
   }
 
-  #add(entry: Entry): void {
+  /** Returns false if the entry has to wait for the next take. */
+  #add(entry: Entry): boolean {
     const reason = this.#skipReason(entry);
+    if (reason === 'undecided') return false;
     if (reason === 'filtered') this.#filteredCount++;
     if (reason === 'duplicate') this.#duplicateCount++;
     if (reason === 'aborted' || reason === 'compacted') this.#skippedCount++;
-    if (reason !== null) return;
+    if (reason !== null) return true;
     const { policy, nowMs } = this.#request;
     const dropsByBytes = policy.lengthBytesMax !== null && policy.overflow !== 'reject';
     appendRun(this.#runs, runOf(entry, policy), nowMs, dropsByBytes);
     this.#count++;
+    return true;
   }
 
   #mayContinue(): boolean {

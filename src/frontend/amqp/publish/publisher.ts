@@ -3,6 +3,7 @@
  * tx.commit in a transaction, and otherwise by closing the connection, unless the queue was full
  * or deleted.
  */
+import type { WorkBudget } from '../../../base/work-budget.js';
 import { AmqpError, REPLY_CODES } from '../../../protocol/amqp/amqp-error.js';
 import type { AmqpMessage } from '../../../service/amqp/message.js';
 import type { WriteResult } from '../../../service/ordered-writer.js';
@@ -17,6 +18,11 @@ const NO_CONTROLLER: WriteResult = {
 };
 /** What a message in flight costs for each of its queues. */
 const TARGET_BYTES = 64;
+
+/** A connection that has had a message with more routing work than this takes turns from then on. */
+const COSTLY_STEPS = 20_000;
+
+const costlyConnections = new WeakSet<Channel['connection']>();
 
 export class Publisher {
   readonly #channel: Channel;
@@ -41,8 +47,8 @@ export class Publisher {
   publish(message: AmqpMessage, isMandatory: boolean): Promise<void> | void {
     if (this.#router.canRoute(message)) return this.#route(message, isMandatory);
     return this.#router.catchUp().then((isCurrent) => {
-      if (isCurrent) this.#route(message, isMandatory);
-      else this.#fail(this.#confirms?.nextTag(), NO_CONTROLLER);
+      if (isCurrent) return this.#route(message, isMandatory);
+      this.#fail(this.#confirms?.nextTag(), NO_CONTROLLER);
     });
   }
 
@@ -81,8 +87,25 @@ export class Publisher {
     this.#transaction?.end();
   }
 
-  #route(message: AmqpMessage, isMandatory: boolean): void {
-    const routed = this.#router.route(message);
+  #route(message: AmqpMessage, isMandatory: boolean): Promise<void> | void {
+    const { connection, service } = this.#channel;
+    if (costlyConnections.has(connection)) {
+      const routing = service.turns.run((budget) => {
+        this.#routeNow(message, isMandatory, budget);
+        return true;
+      });
+      return routing instanceof Promise ? routing.then(() => {}) : undefined;
+    }
+    const budget = { left: COSTLY_STEPS };
+    try {
+      this.#routeNow(message, isMandatory, budget);
+    } finally {
+      if (budget.left < 0) costlyConnections.add(connection);
+    }
+  }
+
+  #routeNow(message: AmqpMessage, isMandatory: boolean, budget: WorkBudget): void {
+    const routed = this.#router.route(message, budget);
     if (this.#transaction === null) this.#write(routed, isMandatory);
     else this.#transaction.add(routed, isMandatory);
   }

@@ -1,6 +1,7 @@
 /** Pulls, with filters and long polling. Push consumers are built on them too. */
 import { systemClock } from '../../../base/clock.js';
 import type { MonotonicMs, Offset } from '../../../base/units.js';
+import type { WorkBudget } from '../../../base/work-budget.js';
 import { decodeStored } from '../../../service/delivery/body-reader.js';
 import type { LogPage } from '../../../service/logs/page-reader.js';
 import type { Call } from '../call.js';
@@ -32,6 +33,8 @@ type Pull = {
   readonly queue: Queue;
   readonly cursor: Cursor;
   readonly filter: Filter;
+  /** 0 for tags, which cost one lookup. */
+  readonly conditionLength: number;
   readonly countMax: number;
   readonly bytesMax: number;
 };
@@ -43,11 +46,14 @@ export async function pull(call: Call): Promise<Content> {
   const offset = integer(call, 'queueOffset');
   service.access.require('READ', 'GROUP', group);
   const queue = await requestedQueue(call);
-  const filter = filterOf(await subscriptionOf(call, group, queue.name, sysFlag));
+  const subscription = await subscriptionOf(call, group, queue.name, sysFlag);
+  const filter = filterOf(subscription);
+  const { expressionType, subString } = subscription;
+  const conditionLength = expressionType === 'SQL92' ? (subString?.length ?? 0) : 0;
   const countMax = Math.min(Math.max(1, integer(call, 'maxMsgNums')), COUNT_MAX);
   const bytesMax = Math.min(integer(call, 'maxMsgBytes', 0) || BYTES_MAX, BYTES_MAX);
   const cursor = client.consumers.cursor(group, queue);
-  const request = { call, queue, cursor, filter, countMax, bytesMax };
+  const request = { call, queue, cursor, filter, conditionLength, countMax, bytesMax };
   const committed = sysFlag & COMMIT_FLAG ? integer(call, 'commitOffset') : -1;
   if (Number.isSafeInteger(committed) && committed >= 0 && cursor.mayCommit) {
     const { topic, partition } = queue;
@@ -99,13 +105,14 @@ async function awaitMore(request: Pull, offset: Offset, deadlineMs: MonotonicMs)
 }
 
 async function read(request: Pull, fromOffset: Offset): Promise<Content> {
-  const { call, queue, filter, countMax, bytesMax } = request;
+  const { call, queue, filter, conditionLength, countMax, bytesMax } = request;
   const { service, client } = call;
   if (!Number.isSafeInteger(fromOffset) || fromOffset < 0) {
     const { logs } = service;
     return moved(request, await (fromOffset < 0 ? logs.startOffset(queue) : logs.endOffset(queue)));
   }
   const isThrottled = service.quota.throttleMs('fetch') > 0;
+  const isAborted = (): boolean => client.signal.aborted;
   const messages: Buffer[] = [];
   let [offset, bytes, scanned] = [fromOffset, 0, 0];
   for (;;) {
@@ -122,7 +129,14 @@ async function read(request: Pull, fromOffset: Offset): Promise<Content> {
       const decoded = decodeStored(stored);
       const record = decoded instanceof Promise ? await decoded : decoded;
       const message = messageOf(record);
-      if (!filter(message.properties)) continue;
+      const test = (budget: WorkBudget) => filter(message.properties, budget);
+      const verdict = service.turns.decide(conditionLength, record.headers, test, isAborted);
+      const isMatch = verdict instanceof Promise ? await verdict : verdict;
+      // A cancelled test has no result, so the client must not advance.
+      if (verdict instanceof Promise && isAborted()) {
+        return respondWithout(fromOffset, fromOffset, page);
+      }
+      if (!isMatch) continue;
       messages.push(storedMessage(client, queue, record, message));
       bytes += stored.sizeBytes;
     }

@@ -8,6 +8,7 @@ import type { RecordHeader } from '../../../../records/record-writer.js';
 import type { LogRecord } from '../../../../records/records.js';
 import type { PayloadReader } from '../../../../service/payload-reader.js';
 import { maybeDecode, openFields, type StoredRecord } from '../../../../service/record-pages.js';
+import type { Turns } from '../../../../service/turns.js';
 import { badRequest } from '../problem.js';
 import { recordToJson } from '../produce/record-json.js';
 import type { RecordPreview, SearchRequest } from './browse-types.js';
@@ -21,16 +22,24 @@ const UTF8_CONTINUATION_BYTES_MAX = 3;
 export type RecordTest = (record: StoredRecord) => boolean | Promise<boolean>;
 
 /** Null if every record passes. Throws for an invalid condition. */
-export function compileTest(request: SearchRequest): RecordTest | null {
+export function compileTest(request: SearchRequest, turns: Turns): RecordTest | null {
   const key = request.key === undefined ? null : keyBytesOf(request.key, request.keyEncoding);
   const needle = request.contains ? Buffer.from(request.contains) : null;
   const filter = compileFilter(null, request.filter ?? null);
   if (key === null && needle === null && filter === null) return null;
-  const passes = (record: LogRecord): boolean =>
-    (key === null || (record.key !== null && key.equals(record.key))) &&
-    (filter?.(record.headers) ?? true);
+  const passes = ({ key: actual, headers }: LogRecord): boolean | Promise<boolean> => {
+    if (key !== null && (actual === null || !key.equals(actual))) return false;
+    if (filter === null) return true;
+    const length = request.filter?.length ?? 0;
+    return turns.decide(
+      length,
+      headers,
+      (budget) => filter(headers, budget),
+      () => false,
+    );
+  };
   const testLarge = async (stored: StoredRecord): Promise<boolean> =>
-    passes((await truncate(stored, MATCHED_BYTES_MAX)).record) &&
+    (await passes((await truncate(stored, MATCHED_BYTES_MAX)).record)) &&
     (needle === null ||
       (await fieldContains(stored, 'key', needle)) ||
       fieldContains(stored, 'value', needle));
@@ -39,7 +48,7 @@ export function compileTest(request: SearchRequest): RecordTest | null {
     if (record === null) return testLarge(stored);
     const has = (field: Uint8Array | null) =>
       field !== null && asBuffer(field).includes(needle ?? '');
-    return passes(record) && (needle === null || has(record.key) || has(record.value));
+    return (needle === null || has(record.key) || has(record.value)) && passes(record);
   };
 }
 

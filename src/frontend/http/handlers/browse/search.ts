@@ -60,7 +60,7 @@ function planOf(context: HttpContext, topic: TopicImage, request: SearchRequest)
   const { limit = SEARCH_RECORDS_DEFAULT } = request;
   const partitions = request.partition === undefined ? topic.partitions.length : 1;
   const deadlineMs = context.clock.monotonicMs() + STEP_MS_MAX;
-  const test = compileTest(request);
+  const test = compileTest(request, context.turns);
   let spentBytes = 0;
   return {
     context,
