@@ -7,6 +7,7 @@
  */
 import { assert } from '../base/assert.js';
 import type { Clock } from '../base/clock.js';
+import { LongKeyMap } from '../base/map-key.js';
 import type {
   BatchDone,
   KeyedStateMachine,
@@ -57,7 +58,7 @@ type Options = GroupDependencies & {
 export class GroupStateMachine implements KeyedStateMachine<Change> {
   readonly kind = 'keyed';
   readonly encode = encodeChange;
-  readonly groups = new Map<string, Group>();
+  readonly groups = new LongKeyMap<Group>();
   readonly ledger: Ledger;
   readonly expiry: OffsetExpiry;
   readonly sweep: OffsetSweep;

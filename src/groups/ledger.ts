@@ -3,6 +3,7 @@
  * decoded, and group metadata as record bytes.
  */
 import { asBuffer } from '../base/as-buffer.js';
+import { LongKeyMap } from '../base/map-key.js';
 import { type CoordinatorRecord, RECORD_FRAME_BYTES } from '../coordinator/coordinator-log.js';
 import type { BatchDone, StateMachineContext } from '../coordinator/state-machine.js';
 import { GroupWriter } from './consumer/group-writer.js';
@@ -40,7 +41,7 @@ export class Ledger {
   /** Writes through the runtime, which calls {@link apply} for each batch. */
   readonly write: StateMachineContext<Change>['write'];
   /** The last appended metadata record of each group. */
-  readonly #groups = new Map<string, Buffer>();
+  readonly #groups = new LongKeyMap<Buffer>();
   #groupBytes = 0;
 
   constructor(write: StateMachineContext<Change>['write']) {

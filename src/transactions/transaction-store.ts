@@ -6,6 +6,7 @@
  * The changes of one event loop iteration share a write. A record holds the whole state of its id,
  * so intermediate states are skipped. Pure.
  */
+import { LongKeyMap } from '../base/map-key.js';
 import type { StateMachineContext } from '../coordinator/state-machine.js';
 import type { Transaction, TransactionError } from './transaction-types.js';
 
@@ -28,7 +29,7 @@ const PARTITION_BYTES = 40;
 
 export class TransactionStore {
   readonly #options: StoreOptions;
-  readonly #transactions = new Map<string, Transaction>();
+  readonly #transactions = new LongKeyMap<Transaction>();
   /** The write with the newest state of each id, until it completes. */
   readonly #writes = new Map<string, Write>();
   readonly #failed = new Set<string>();

@@ -3,7 +3,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { mapKey } from '#src/base/map-key.js';
+import { LongKeyMap, mapKey } from '#src/base/map-key.js';
 import { Prng } from '#src/base/prng.js';
 import { WildcardTrie } from '#src/base/wildcard-trie.js';
 
@@ -80,6 +80,13 @@ test('the keys of long texts are distinct, and short enough for V8 to hash', () 
   const keys = [`${long}\ud800`, `${long}\ud801`, long, mapKey(long)].map(mapKey);
   assert.is(new Set(keys).size, 4);
   assert.ok(keys.every(({ length }) => length <= 16_383));
+  const map = new LongKeyMap<number>().set(`${long}1`, 1).set('short', 2).set(`${long}3`, 3);
+  assert.equal(
+    [map.delete(`${long}1`), map.has(`${long}1`), map.get(`${long}3`)],
+    [true, false, 3],
+  );
+  assert.equal([...map].flat(), ['short', 2, `${long}3`, 3]);
+  assert.equal([...map.keys()], ['short', `${long}3`]);
 });
 
 test.run();

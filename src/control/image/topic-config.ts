@@ -220,7 +220,8 @@ function applyChange(
     return `Config value ${operation} is not allowed for config key: ${name}`;
   const before = elementsOf(next.get(name) ?? effectiveValue(info, {}, defaults));
   const named = elementsOf(value);
-  const kept = before.filter((element) => !named.includes(element));
+  const removed = new Set(named);
+  const kept = before.filter((element) => !removed.has(element));
   next.set(name, (operation === 'append' ? [...kept, ...named] : kept).join(','));
   return null;
 }

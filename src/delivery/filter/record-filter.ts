@@ -1,13 +1,12 @@
 /** Combines the `filter.` settings of a subscription into one test of a record. Pure. */
 import { LograftError } from '../../base/errors.js';
 import { isText, listOf } from '../../base/checks.js';
-import type { WorkBudget } from '../../base/work-budget.js';
+import { BYTES_PER_STEP, type WorkBudget } from '../../base/work-budget.js';
 import type { LogRecord } from '../../records/records.js';
 import { headerText } from '../attributes.js';
 import type { DeliveryPolicy } from '../subscription.js';
 import type { Verdict } from './evaluation.js';
 import { compileFilter } from './filter.js';
-import { PatternTrie } from './pattern-trie.js';
 import { compileSelector } from './selector.js';
 import { matchesPattern, nameOfKey, patternError } from './topic-patterns.js';
 
@@ -20,9 +19,6 @@ export type FilterSettings = Pick<
   DeliveryPolicy,
   'tagFilter' | 'sqlFilter' | 'keyFilter' | 'selector' | 'excludedHeader'
 >;
-
-/** Up to this many key patterns are faster to test one by one than in a trie. */
-const SCANNED_PATTERNS_MAX = 8;
 
 type Configs = Readonly<Record<string, string>>;
 
@@ -87,14 +83,9 @@ function compileKeys(setting: string): RecordFilter {
     const error = patternError(pattern);
     if (error !== null) throw new LograftError('INVALID_REQUEST', `filter.keys: ${error}`);
   }
-  if (patterns.length > SCANNED_PATTERNS_MAX) {
-    const trie = new PatternTrie();
-    for (const pattern of patterns) trie.add({ pattern });
-    return ({ key }, budget) => trie.match(nameOfKey(key), budget).length > 0;
-  }
   return ({ key }, budget) => {
     const name = nameOfKey(key);
-    budget.left -= name.length;
+    budget.left -= setting.length + (patterns.length * name.length) / BYTES_PER_STEP;
     return patterns.some((pattern) => matchesPattern(pattern, name));
   };
 }

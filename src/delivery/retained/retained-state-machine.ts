@@ -5,6 +5,7 @@
 import { asBuffer } from '../../base/as-buffer.js';
 import type { Clock } from '../../base/clock.js';
 import { LograftError } from '../../base/errors.js';
+import { LongKeyMap } from '../../base/map-key.js';
 import { randomUuid } from '../../base/uuid.js';
 import type { CoordinatorLog, CoordinatorRecord } from '../../coordinator/coordinator-log.js';
 import type {
@@ -31,7 +32,7 @@ export class RetainedStateMachine implements KeyedStateMachine<RetainedChange> {
   readonly #log: Pick<CoordinatorLog, 'isLowOnDisk'>;
   readonly #store = new RetainedStore();
   /** The last change of each name that is appended and not yet committed. */
-  readonly #pending = new Map<string, RetainedChange>();
+  readonly #pending = new LongKeyMap<RetainedChange>();
   /** The valid fencing token of each writer. A new instance starts with none, which is safe. */
   readonly #tokens = new Map<number, string>();
   #sweep = this.#store.entries.entries();
@@ -76,7 +77,8 @@ export class RetainedStateMachine implements KeyedStateMachine<RetainedChange> {
   }
 
   *snapshot(): Iterator<RetainedChange> {
-    for (const name of new Set([...this.#pending.keys(), ...this.#store.entries.keys()])) {
+    const unchanged = [...this.#store.entries.keys()].filter((name) => !this.#pending.has(name));
+    for (const name of [...this.#pending.keys(), ...unchanged]) {
       const body = this.#store.entries.get(name)?.body ?? null;
       yield this.#pending.get(name) ?? { name, body };
     }

@@ -1,10 +1,14 @@
 /** The committed retained messages. Names are sorted, so a lookup skips to its prefix. Pure. */
 import { bisect } from '../../base/bisect.js';
+import { LongKeyMap } from '../../base/map-key.js';
 import type { WallMs } from '../../base/units.js';
 import { expiryOf } from '../expiry-of.js';
 import { literalPrefix, matchesPattern } from '../filter/topic-patterns.js';
 import { decodeBody } from '../half/half-records.js';
 import type { FoundPage, RetainedChange } from './retained-calls.js';
+
+/** A name counts once more against a lookup's budget for every so many characters. */
+const NAME_CHARACTERS = 128;
 
 type Entry = { readonly body: Uint8Array; readonly expiresAtMs: WallMs };
 
@@ -12,7 +16,7 @@ type Entry = { readonly body: Uint8Array; readonly expiresAtMs: WallMs };
 export type Budget = { bytes: number; names: number };
 
 export class RetainedStore {
-  readonly entries = new Map<string, Entry>();
+  readonly entries = new LongKeyMap<Entry>();
   bytes = 0;
   /** Null until the first lookup, so that loading sorts only once. */
   #names: string[] | null = null;
@@ -38,9 +42,10 @@ export class RetainedStore {
     for (let at = lowerBound(names, from > prefix ? from : prefix); at < names.length; at++) {
       const name = names[at] as string;
       if (prefix === pattern ? name !== pattern : !name.startsWith(prefix)) break;
-      if (budget.bytes <= bytesLeftMin || budget.names-- <= 0) {
+      if (budget.bytes <= bytesLeftMin || budget.names <= 0) {
         return { kind: 'page', bodies, next: name };
       }
+      budget.names -= Math.ceil(name.length / NAME_CHARACTERS);
       const entry = matchesPattern(pattern, name) ? this.entries.get(name) : undefined;
       if (entry === undefined || entry.expiresAtMs <= nowMs) continue;
       bodies.push(entry.body);

@@ -1,4 +1,5 @@
 /** The last written record of every consumer and share group key, for loading and snapshots. */
+import { LongKeyMap } from '../../base/map-key.js';
 import { RECORD_FRAME_BYTES } from '../../coordinator/coordinator-log.js';
 import type { ConsumerKey } from '../group-records.js';
 
@@ -17,7 +18,7 @@ export function keyName({ type, memberId }: Pick<ConsumerKey, 'type' | 'memberId
 export class ConsumerRecordStore {
   liveCount = 0;
   liveBytes = 0;
-  readonly #groups = new Map<string, Map<string, ConsumerRecord>>();
+  readonly #groups = new LongKeyMap<Map<string, ConsumerRecord>>();
 
   groupIds(): Iterable<string> {
     return this.#groups.keys();

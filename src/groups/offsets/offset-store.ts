@@ -4,6 +4,7 @@
  * in flight. Invariant: the two are equal while no append is in flight. Pure.
  */
 import { assert } from '../../base/assert.js';
+import { LongKeyMap } from '../../base/map-key.js';
 import { type CommittedOffset, offsetValueBytes } from '../group-records.js';
 
 /** Key bytes besides the names: version, two lengths, partition; and a record's own framing. */
@@ -28,7 +29,7 @@ export type OffsetKey = {
 };
 
 export class OffsetStore {
-  readonly #groups = new Map<string, Topics>();
+  readonly #groups = new LongKeyMap<Topics>();
   #liveCount = 0;
   #liveBytes = 0;
   #inFlight = 0;

@@ -3,6 +3,7 @@
  * of the offset records decides which value a key ends up with, and not the order of the markers.
  * Pure.
  */
+import { LongKeyMap } from '../../base/map-key.js';
 import type { Offset } from '../../base/units.js';
 import type { CommittedOffset } from '../group-records.js';
 import type { OffsetKey } from './offset-store.js';
@@ -22,7 +23,7 @@ export class PendingOffsets {
   /** Transactions without a marker by producer id, in the order of their first record. */
   readonly #open = new Map<number, Transaction>();
   /** By group and partition, in log order. */
-  readonly #groups = new Map<string, Map<string, readonly PendingOffset[]>>();
+  readonly #groups = new LongKeyMap<Map<string, readonly PendingOffset[]>>();
   #size = 0;
 
   get size(): number {

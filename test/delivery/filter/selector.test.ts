@@ -107,7 +107,7 @@ test('a subscription filters by key, selector and an excluded header', () => {
     compileRecordFilter(filterSettingsOf(configs));
   const passes = compile(
     filterConfigs({
-      keyPatterns: ['+/eu', 'a,b/#', ...'12345678'],
+      keyPatterns: ['+/eu', 'a,b/#'],
       selector: 'size > 1',
       excluded: { header: 'origin', value: 'c=1' },
     }),

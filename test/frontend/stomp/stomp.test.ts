@@ -174,7 +174,7 @@ test('topics: wildcards, selectors, noLocal and UNSUBSCRIBE', async () => {
 });
 
 test('a selector that takes many turns gets exactly its messages, in order', async () => {
-  const selector = `x LIKE '%${'a_'.repeat(2_000)}b%'`;
+  const selector = `x LIKE '%${'a_'.repeat(480)}b%'`;
   const durable = await stomp.open(2, { 'client-id': 'costly' });
   const name = { 'activemq.subscriptionName': 'costly' };
   await durable.must('SUBSCRIBE', { id: 's', destination: '/topic/costly', selector, ...name });
@@ -182,7 +182,7 @@ test('a selector that takes many turns gets exactly its messages, in order', asy
   const producer = await stomp.open(1);
   for (const destination of ['/topic/costly', '/queue/costly']) {
     for (const [n, last] of [...'bcbb'].entries()) {
-      const x = 'a'.repeat(n === 3 ? 4_000 : 20_000) + last;
+      const x = 'a'.repeat(n === 3 ? 960 : 60_000) + last;
       await producer.must('SEND', { destination, x, n });
     }
   }

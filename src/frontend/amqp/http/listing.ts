@@ -5,6 +5,9 @@ import { badRequest } from '../../http/handlers/problem.js';
 import type { Call } from './route.js';
 
 const PAGE_SIZE_DEFAULT = 100;
+/** A pattern costs the names' length times its instructions. The first few are free. */
+const FREE_INSTRUCTIONS = 64;
+const PATTERN_COST_MAX = 10_000_000;
 const PAGE_SIZE_MAX = 500;
 
 type Item = { readonly vhost?: string; readonly name?: string };
@@ -57,7 +60,13 @@ function nameFilter(query: URLSearchParams): (item: Item) => boolean {
   }
   const pattern = compileTopicRegex(`(?i)${text}`);
   if (typeof pattern === 'string') throw badRequest(`the name pattern ${pattern}`);
-  return ({ name = '' }) => pattern.matcher(name).find();
+  const costPerCharacter = Math.max(0, pattern.programSize() - FREE_INSTRUCTIONS);
+  let cost = 0;
+  return ({ name = '' }) => {
+    cost += name.length * costPerCharacter;
+    if (cost > PATTERN_COST_MAX) throw badRequest('the name pattern is too complex for this list');
+    return pattern.matcher(name).find();
+  };
 }
 
 function pageOf(query: URLSearchParams, count: number) {
