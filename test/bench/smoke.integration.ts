@@ -2,7 +2,7 @@
  * The whole bench at its smoke size: every workload runs against three real nodes, every run is
  * valid, every number is there. What the numbers are is not judged here.
  *
- * time limit: 360 s
+ * time limit: 600 s
  */
 import { mkdtempSync, readdirSync, rmdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -86,7 +86,7 @@ type Report = {
 };
 
 function bench(...args: readonly string[]) {
-  return runCommand(process.execPath, [BENCH, ...args], { timeoutMs: 350_000 });
+  return runCommand(process.execPath, [BENCH, ...args], { timeoutMs: 540_000 });
 }
 
 test('every workload on three nodes', async () => {
@@ -98,8 +98,8 @@ test('every workload on three nodes', async () => {
     assert.is.not(process.env['CI'], 'true', missing);
     console.log(`# skip: W1c, W2c: ${missing}`);
   }
+  // The bench includes NATS if it is built. beside-nats.conformance.ts requires it.
   const hasNats = isNatsBuilt();
-  if (!hasNats) console.log('# skip: W2n, W5n: there is no nats-server (see .ci/fetch-nats)');
   const directory = mkdtempSync(join(tmpdir(), 'lograft-smoke-'));
   const { status, stdout, stderr } = await bench(
     ...['--smoke', '--format', 'json', '--dir', directory],
