@@ -58,11 +58,12 @@ export async function createTopic(
   const layout = { partitions, replicationFactor: -1, assignments: null };
   const topics = [{ name: topicName, ...layout, configs: TOPIC_CONFIGS }];
   const operation = { kind: 'createTopics', topics, isValidateOnly: false } as const;
-  const deadlineMs = service.clock.monotonicMs() + CONTROL_TIMEOUT_MS;
   const { value: outcomes } = await service.control(operation, CONTROL_TIMEOUT_MS);
   for (const outcome of outcomes) {
     if (outcome.error !== 'TOPIC_ALREADY_EXISTS') throwIfRefused(outcome);
   }
+  // The topic exists now, however long that took. This shard's metadata may lag behind.
+  const deadlineMs = service.clock.monotonicMs() + CONTROL_TIMEOUT_MS;
   while (service.clock.monotonicMs() < deadlineMs) {
     const topic = findTopic(service, name);
     if (topic !== undefined) return topic;

@@ -46,7 +46,10 @@ class Broker {
   }
 
   void createTopic(String topic, int queues) throws Exception {
-    admin.createAndUpdateTopicConfig(master, new TopicConfig(topic, queues, queues, READ_WRITE));
+    // Forty creations at once can time out on a busy machine, and the admin client does not retry.
+    synchronized (this) {
+      admin.createAndUpdateTopicConfig(master, new TopicConfig(topic, queues, queues, READ_WRITE));
+    }
     Wait.value("a route for " + topic, () -> admin.examineTopicRouteInfo(topic));
   }
 
