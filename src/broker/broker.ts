@@ -6,6 +6,7 @@
  *        └──── this directory is not an initial voter's ────▶ unadmitted (`stranger`)
  */
 import type { TimerClock, CancelTimer } from '../base/clock.js';
+import { failStop } from '../base/fail-stop.js';
 import type { VoterId } from '../base/partition-key.js';
 import { PEER_OUTBOUND_BYTES_MAX } from '../base/limits.js';
 import { Prng } from '../base/prng.js';
@@ -33,6 +34,7 @@ import { HostResolver } from '../replication/transport/host-resolver.js';
 import { DEFAULT_PEER_TUNING } from '../replication/transport/link-ports.js';
 import { PeerLinks } from '../replication/transport/peer-links.js';
 import { PEER_VERSIONS } from '../replication/transport/peer-version.js';
+import { tasksOf } from '../service/tasks.js';
 import { type AdminTarget, runAdminCommand } from './admin/admin-commands.js';
 import { withListenAddresses } from '../config/addresses.js';
 import { peersOf } from '../config/node-config.js';
@@ -101,6 +103,7 @@ export type RunningBroker = {
   /** The status document as JSON, with the addresses of `listener` or else the primary ones. */
   status(listener: string): Promise<string>;
   progress(): Promise<StartupProgress>;
+  readonly reportError: ReportError;
   /** Transfers leadership, closes every log cleanly and stops the threads. */
   close(): Promise<void>;
   /** For killing an in-process node: these connections are outside its socket layer. */
@@ -157,7 +160,7 @@ class Broker implements RunningBroker {
   readonly #metered: MeteredDisk;
   readonly #disk: WriteBehind;
   readonly #counters: ShardCounters;
-  readonly #reportError: ReportError;
+  readonly reportError: ReportError;
   readonly #loop: LoopMeter;
   readonly #repairs: Repairs;
   readonly #reportIdentityRepair = (detail: string): void =>
@@ -211,7 +214,7 @@ class Broker implements RunningBroker {
     const { 'num.shards': shards } = cluster.settings;
     this.#logger = machine.logger({ node: nodeId }, cluster.settings['log.level']);
     this.#counters = new ShardCounters(cluster.settings['metrics.topics.max']);
-    this.#reportError = errorReporter(clock, this.#logger, this.#counters);
+    this.reportError = errorReporter(clock, this.#logger, this.#counters);
     this.#peerSecurity = loadPeerSecurity(config, clock, this.#logger, this.#counters);
     this.#loop = new LoopMeter(this.#counters);
     this.#metered = machine.disk(this.#counters, this.#logger);
@@ -244,6 +247,7 @@ class Broker implements RunningBroker {
       config: this.#config,
       logger: this.#logger,
       version: packageVersion(),
+      tasks: tasksOf(backend),
       service: (session) => new MainService(backend, session),
     });
     serveMainDirectory(backend, this.#shards.links, this.#frontEnds);
@@ -545,7 +549,7 @@ class Broker implements RunningBroker {
       connections: () => this.#frontEnds.connections,
       incarnation: this.#incarnation,
       shards: this.#shards,
-      reportError: this.#reportError,
+      reportError: this.reportError,
       counters: this.#counters,
       loop: this.#loop,
       quotaUsage: this.#quotaUsage,
@@ -606,10 +610,11 @@ class Broker implements RunningBroker {
     };
     const onDeath = (error: Error): never => {
       // Exit the process, so that other nodes elect new leaders for the dead shard's partitions.
-      throw error;
+      throw failStop(error);
     };
     const pool = this.#parts.startShards(count, common, onDeath, this.#tls?.thread);
     for (const link of pool.links) {
+      link.reportError = this.reportError;
       const on = <N extends keyof MainNotices>(name: N, take: (n: MainNotices[N]) => void): void =>
         link.onNotice(name, (payload) => take(payload as MainNotices[N]));
       on('client', (client) => this.#frontEnds.adopt(client));
@@ -729,7 +734,7 @@ class Broker implements RunningBroker {
         throw error;
       },
       barrier: (done) => {
-        void this.#shards.requestAll('barrier', null).then(done);
+        this.#shards.requestAll('barrier', null).then(done).catch(failStop);
       },
     };
   }
@@ -770,6 +775,7 @@ class Broker implements RunningBroker {
       isReady: this.#readiness.isReady,
       control: this.#control,
       repairs: this.#repairs.newest,
+      counters: [this.#counters, ...this.#shards.counters],
       links: this.#links.status(),
       peerAuthFailures: this.#peerSecurity.failures.unresolved(this.#links.linked()),
       isDiskLow: this.#diskSpace.isLow(this.#config.nodeId),

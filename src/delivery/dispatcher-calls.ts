@@ -81,6 +81,8 @@ export type Leased = {
   readonly hasMore: boolean;
   /** Message groups belong to the consumer, so it has to give them up with a sync. */
   readonly hasGroups?: true;
+  /** Its selector or the subscription's filter has thrown, so the consumer has to end. */
+  readonly isSelectorFailed?: true;
 };
 
 export type SettleRequest = {

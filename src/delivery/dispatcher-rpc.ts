@@ -114,6 +114,7 @@ export const DISPATCHER_METHODS = {
       deadlineMs: isTime,
       hasMore: isFlag,
       hasGroups: optional(isFlag),
+      isSelectorFailed: optional(isFlag),
     }),
   ),
   settle: method(

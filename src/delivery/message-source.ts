@@ -94,6 +94,8 @@ export type Taken = {
   readonly logStartOffset: Offset;
   /** The log lost its tail from here on. There are then no runs, and the position is cut back. */
   readonly divergedAt: Offset | null;
+  /** The subscription's filter has thrown, so nothing was taken. From feature level 4. */
+  readonly isFilterFailed?: true;
 };
 
 /** The messages that a position has not taken. Filters are not applied. */

@@ -3,11 +3,13 @@
  * request starts a WebSocket handshake, and only then is `ws` loaded. The owner must limit the time
  * until its protocol's first packet, which also limits the handshake. Shard thread.
  */
-import { systemClock, type TimerClock } from '../base/clock.js';
+import { systemClock } from '../base/clock.js';
 import { HTTP_HEADER_BYTES_MAX } from '../base/limits.js';
 import type { BrokerConfig } from '../config/config.js';
 import { type ConnectionId, type Sockets, TLS_ON_PLAINTEXT } from '../native/sockets.js';
+import type { ErrorBoundary } from '../observability/error-boundary.js';
 import type { Warn } from '../observability/rate-limited-warning.js';
+import type { Service } from '../service/service.js';
 import type { Session } from '../service/session.js';
 import { SocketOutput } from './socket-output.js';
 import { parseUpgrade, type Refusal, refusalResponse, type Upgrade } from './web-socket-upgrade.js';
@@ -22,7 +24,7 @@ const CLOSE_CHECKS_MAX = 200;
 export type StreamHost = {
   readonly config: BrokerConfig;
   readonly sockets: Sockets;
-  readonly clock: TimerClock;
+
   readonly warn: Warn;
   /** For error messages. */
   readonly protocolName: string;
@@ -46,6 +48,7 @@ export class ByteStream {
   receivedBytes = 0;
   readonly #id: ConnectionId;
   readonly #session: Session;
+  readonly #boundary: ErrorBoundary;
   readonly #host: StreamHost;
   readonly #receiver: StreamReceiver;
   readonly #output: SocketOutput;
@@ -56,12 +59,13 @@ export class ByteStream {
   #isPaused = false;
   #hasReadEnded = false;
 
-  constructor(id: ConnectionId, session: Session, host: StreamHost, receiver: StreamReceiver) {
+  constructor(id: ConnectionId, service: Service, host: StreamHost, receiver: StreamReceiver) {
     this.#id = id;
-    this.#session = session;
+    this.#session = service.session;
+    this.#boundary = service.boundary;
     this.#host = host;
     this.#receiver = receiver;
-    this.#output = new SocketOutput(id, host.sockets, host.clock, () => receiver.onDrained());
+    this.#output = new SocketOutput(id, host.sockets, service.clock, () => receiver.onDrained());
     host.sockets.setRaw(id);
     host.sockets.setHalfOpen(id);
   }
@@ -174,12 +178,14 @@ export class ByteStream {
     this.#state = 'upgrading';
     this.#head = this.#head.subarray(length + 4);
     this.setPaused(true);
-    import('./web-socket.js').then(
-      (module) => this.#upgrade(module.WebSocketFraming, parsed),
-      () => {
-        const reason = 'cannot serve WebSocket: program files changed, restart this node';
-        this.#refuse(reason, refusalResponse({ status: 503, reason }));
-      },
+    this.#boundary.watch(
+      import('./web-socket.js').then(
+        (module) => this.#upgrade(module.WebSocketFraming, parsed),
+        () => {
+          const reason = 'cannot serve WebSocket: program files changed, restart this node';
+          this.#refuse(reason, refusalResponse({ status: 503, reason }));
+        },
+      ),
     );
   }
 
@@ -190,11 +196,12 @@ export class ByteStream {
     this.#head = EMPTY;
     this.#webSocket = new Framing(upgrade, ANONYMOUS_MESSAGE_BYTES_MAX, {
       write: (bytes) => this.#output.write(bytes),
-      onMessage: (bytes) => {
+      // `ws` may call these from its own timers.
+      onMessage: this.#boundary.guard((bytes) => {
         if (this.#state === 'open') this.#receiver.onBytes(bytes);
-      },
+      }),
       onError: (reason) => this.#warn(`WebSocket: ${reason}`),
-      onEnd: () => this.#reportEnd(),
+      onEnd: this.#boundary.guard(() => this.#reportEnd()),
     });
     this.setPaused(false);
     if (early.length > 0) this.#webSocket.push(early);
@@ -221,10 +228,11 @@ export class ByteStream {
   /** Closing with unread input resets the connection, and the client may miss the last bytes. */
   #closeWhenIdle(checksLeft: number): void {
     const { receivedBytes } = this;
-    systemClock.after(CLOSE_CHECK_MS, () => {
+    const check = () => {
       const isIdle = receivedBytes === this.receivedBytes && this.flushedBytes === this.sentBytes;
       if (isIdle || checksLeft === 0) this.destroy();
       else this.#closeWhenIdle(checksLeft - 1);
-    });
+    };
+    systemClock.after(CLOSE_CHECK_MS, this.#boundary.guard(check));
   }
 }

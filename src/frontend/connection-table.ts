@@ -3,14 +3,17 @@ import { systemClock } from '../base/clock.js';
 import { shardConnectionsMax } from '../base/limits.js';
 import type { MonotonicMs } from '../base/units.js';
 import type { ConnectionId } from '../native/sockets.js';
+import type { ErrorBoundary } from '../observability/error-boundary.js';
 import type { ShardService } from '../service/service.js';
 import type { ShardHost } from './front-end.js';
 import { PendingLogins } from './pending-logins.js';
 
+type Entry<Connection> = { readonly connection: Connection; readonly boundary: ErrorBoundary };
+
 export class ConnectionTable<Connection extends { tick(nowMs: MonotonicMs): void }> {
   readonly #host: ShardHost;
   readonly #checkIntervalMs: number;
-  readonly #connections = new Map<ConnectionId, Connection>();
+  readonly #connections = new Map<ConnectionId, Entry<Connection>>();
   readonly #logins: PendingLogins<ConnectionId>;
   #checkAtMs: MonotonicMs = 0;
 
@@ -23,7 +26,7 @@ export class ConnectionTable<Connection extends { tick(nowMs: MonotonicMs): void
   }
 
   add(id: ConnectionId, service: ShardService, connection: Connection): void {
-    this.#connections.set(id, connection);
+    this.#connections.set(id, { connection, boundary: service.boundary });
     if (service.session.principal === null) this.#logins.add(id, service, this.#connections.size);
   }
 
@@ -33,11 +36,18 @@ export class ConnectionTable<Connection extends { tick(nowMs: MonotonicMs): void
   };
 
   get(id: ConnectionId): Connection | undefined {
-    return this.#connections.get(id);
+    return this.#connections.get(id)?.connection;
   }
 
-  values(): Iterable<Connection> {
-    return this.#connections.values();
+  /** Visits each connection inside its error boundary. */
+  visit(visitor: (connection: Connection) => void): void {
+    for (const { connection, boundary } of this.#connections.values()) {
+      try {
+        if (!boundary.hasFailed) visitor(connection);
+      } catch (error) {
+        boundary.fail(error);
+      }
+    }
   }
 
   delete(id: ConnectionId): void {
@@ -51,6 +61,6 @@ export class ConnectionTable<Connection extends { tick(nowMs: MonotonicMs): void
     const nowMs = systemClock.monotonicMs();
     if (nowMs < this.#checkAtMs) return;
     this.#checkAtMs = nowMs + this.#checkIntervalMs;
-    for (const connection of this.#connections.values()) connection.tick(nowMs);
+    this.visit((connection) => connection.tick(nowMs));
   }
 }

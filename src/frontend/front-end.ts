@@ -2,11 +2,16 @@
  * The contract between the broker and a protocol front end. The broker listens, spreads connections
  * over the shards, enforces max.connections and opens sessions. A front end holds a codec, a
  * connection state machine and a mapping to the service layer.
+ *
+ * The broker calls each connection inside its error boundary, `service.boundary`, as do the
+ * callbacks and the clock of its service. A front end passes its own loops over connections, and
+ * promises that nothing awaits, through it too.
  */
 import type { Socket } from 'node:net';
 import type { TimerClock } from '../base/clock.js';
 import type { BrokerConfig } from '../config/config.js';
 import type { ConnectionId, Sockets } from '../native/sockets.js';
+import type { ErrorBoundary } from '../observability/error-boundary.js';
 import type { Logger } from '../observability/logger.js';
 import type { ShardCounters } from '../observability/shard-counters.js';
 import type { MainService, ShardService } from '../service/service.js';
@@ -58,6 +63,11 @@ export type ShardFrontEnd = {
   onDrained?(id: ConnectionId): void;
   /** Closes a connection for an administrator, and says so. Default: closes the socket. */
   disconnect?(id: ConnectionId): void;
+  /**
+   * The connection's code has thrown, so its state may be broken. Sends the protocol's error frame
+   * without waiting for anything. The broker drops further input and closes the socket.
+   */
+  abort?(id: ConnectionId): void;
   /** Called periodically, for timeouts. */
   tick?(): void;
   /** The broker is about to shut down, and still reaches its peers. Called any number of times. */
@@ -71,6 +81,7 @@ export type MainHost = {
   readonly logger: Logger;
   /** The version of lograft. */
   readonly version: string;
+  readonly tasks: ErrorBoundary;
   /** Returns a new service object; cheap enough to call for each request. */
   service(session: Session): MainService;
 };

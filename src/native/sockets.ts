@@ -8,6 +8,7 @@
  */
 import { closeSync } from 'node:fs';
 import { LograftError } from '../base/errors.js';
+import { failStop } from '../base/fail-stop.js';
 import type { FilePosition } from '../base/units.js';
 import { markAsUntransferable } from 'node:worker_threads';
 import { native } from './addon.js';
@@ -15,7 +16,6 @@ import type { NativeHandle } from './addon.js';
 import { type SocketCounters, toCounters } from './socket-counters.js';
 import { NATIVE_CONSTANTS } from './constants.js';
 import type { StartTlsOptions } from './start-tls.js';
-import { reportUncaught } from './uncaught.js';
 
 const { EVENTS_MAX, EVENT_STRIDE, SOCKET_COUNTER_COUNT } = NATIVE_CONSTANTS;
 const SLAB_BYTES_DEFAULT = 256 * 1024;
@@ -314,7 +314,7 @@ export class SocketLayer {
       try {
         this.#dispatch(index * EVENT_STRIDE);
       } catch (error) {
-        reportUncaught(error);
+        failStop(error);
       }
     }
     this.#eventIndex = OUTSIDE_TURN;
@@ -323,7 +323,7 @@ export class SocketLayer {
     try {
       this.#handler.onTurnEnd();
     } catch (error) {
-      reportUncaught(error);
+      failStop(error);
     }
   }
 

@@ -8,12 +8,12 @@
  * removing files, and verifying batches on disk.
  */
 import { LograftError } from '../base/errors.js';
+import { failStop } from '../base/fail-stop.js';
 import type { FilePosition } from '../base/units.js';
 import { native } from './addon.js';
 import type { NativeHandle } from './addon.js';
 import { type BatchCheck, type BatchCheckDone, readReport } from './batch-check.js';
 import { NATIVE_CONSTANTS, SYNC_QUEUE_MAX } from './constants.js';
-import { reportUncaught } from './uncaught.js';
 
 export type SyncDone = (error: NodeJS.ErrnoException | null) => void;
 
@@ -158,7 +158,7 @@ export class SyncThread {
       try {
         if (request !== undefined) this.#complete(request, errno);
       } catch (error) {
-        reportUncaught(error);
+        failStop(error);
       }
     }
     this.#forgetCompleted();

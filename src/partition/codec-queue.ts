@@ -5,6 +5,7 @@
  */
 import type { Clock } from '../base/clock.js';
 import { copyBytes } from '../base/copy-bytes.js';
+import { failStop } from '../base/fail-stop.js';
 import { CODEC_QUEUE_BYTES_MAX, CODEC_QUEUE_MS_MAX } from '../base/limits.js';
 import type { MonotonicMs } from '../base/units.js';
 import { crc32c } from '../native/crc32c.js';
@@ -99,10 +100,12 @@ export class CodecQueue {
     for (const entry of this.#entries.slice(0, RUNNING_MAX)) {
       if (entry.isStarted) continue;
       entry.isStarted = true;
-      void this.#run(entry).then((outcome) => {
-        entry.outcome = outcome;
-        this.#release();
-      });
+      void this.#run(entry)
+        .then((outcome) => {
+          entry.outcome = outcome;
+          this.#release();
+        })
+        .catch(failStop);
     }
   }
 

@@ -7,6 +7,7 @@
 import { assert } from '../base/assert.js';
 import type { Clock } from '../base/clock.js';
 import { LograftError } from '../base/errors.js';
+import { failStop } from '../base/fail-stop.js';
 import { isHistoryTopic, isHoldingTopic, type PartitionKey } from '../base/partition-key.js';
 import type { ControlEntry } from '../base/control-entry.js';
 import { PARTITION_POLLS_MAX, PARTITION_PRODUCES_MAX } from '../base/limits.js';
@@ -176,6 +177,7 @@ export class Partition implements LocalPartition {
 
   // --- produce -----------------------------------------------------------------------------
 
+  /** Clients call the writing methods inside their boundaries, which must not contain an error. */
   produce(
     bytes: Uint8Array,
     start: number,
@@ -183,12 +185,16 @@ export class Partition implements LocalPartition {
     options: ProduceOptions,
     done: Done,
   ): void {
-    const codec = length < BATCH_HEADER_BYTES ? 0 : codecOf(bytes, start);
-    const targetCodec = this.isInternal || this.#rules.codec === codec ? null : this.#rules.codec;
-    if (codec === 0 && targetCodec === null && this.#codecQueue.isEmpty) {
-      this.#admit(bytes, start, length, null, options, done);
-    } else {
-      this.#enqueue(bytes.subarray(start, start + length), targetCodec, options, done);
+    try {
+      const codec = length < BATCH_HEADER_BYTES ? 0 : codecOf(bytes, start);
+      const targetCodec = this.isInternal || this.#rules.codec === codec ? null : this.#rules.codec;
+      if (codec === 0 && targetCodec === null && this.#codecQueue.isEmpty) {
+        this.#admit(bytes, start, length, null, options, done);
+      } else {
+        this.#enqueue(bytes.subarray(start, start + length), targetCodec, options, done);
+      }
+    } catch (error) {
+      throw failStop(error);
     }
   }
 
@@ -388,12 +394,20 @@ export class Partition implements LocalPartition {
     timeoutMs: number,
     done: (outcome: DeleteOutcome) => void,
   ): void {
-    if (this.#failure !== null) return done(deleteFailure('STORAGE_FAILED'));
-    this.#logStart.deleteRecords(before, this.#clock.monotonicMs() + timeoutMs, done);
+    try {
+      if (this.#failure !== null) return done(deleteFailure('STORAGE_FAILED'));
+      this.#logStart.deleteRecords(before, this.#clock.monotonicMs() + timeoutMs, done);
+    } catch (error) {
+      throw failStop(error);
+    }
   }
 
   handOver(to: NodeId, done: (isTransferring: boolean) => void): void {
-    done(this.#failure === null && this.replica.transferLeadership(to));
+    try {
+      done(this.#failure === null && this.replica.transferLeadership(to));
+    } catch (error) {
+      throw failStop(error);
+    }
   }
 
   // --- transactions ------------------------------------------------------------------------
@@ -415,7 +429,11 @@ export class Partition implements LocalPartition {
 
   /** Bypasses {@link markerWriter}. Appends, if at all, before it returns. */
   appendMarkerNow(marker: TransactionMarker, timeoutMs: number, done: Done): void {
-    this.#transactionalWrites.appendMarker(marker, timeoutMs, done);
+    try {
+      this.#transactionalWrites.appendMarker(marker, timeoutMs, done);
+    } catch (error) {
+      throw failStop(error);
+    }
   }
 
   get lastStableOffset(): Offset {

@@ -6,6 +6,7 @@
 import { assert } from '../base/assert.js';
 import type { CompactionLimits } from '../base/control-entry.js';
 import { LograftError } from '../base/errors.js';
+import { failStop } from '../base/fail-stop.js';
 import type { PartitionKey, VoterId } from '../base/partition-key.js';
 import { isSamePosition, type Position } from '../base/position.js';
 import {
@@ -424,13 +425,17 @@ export class Replica {
 
   /** Confirms leadership with a heartbeat round that starts after this call. */
   confirmLeadership(done: (isConfirmed: boolean) => void): void {
-    const round = this.#failure === null && !this.#isClosed ? this.#raft.requestRound() : -1;
-    if (round === -1) {
-      done(false);
-      return;
+    try {
+      const round = this.#failure === null && !this.#isClosed ? this.#raft.requestRound() : -1;
+      if (round === -1) {
+        done(false);
+        return;
+      }
+      this.#confirmations.add(round, this.#raft.term, done);
+      this.#markDirty();
+    } catch (error) {
+      throw failStop(error);
     }
-    this.#confirmations.add(round, this.#raft.term, done);
-    this.#markDirty();
   }
 
   /**
@@ -438,12 +443,16 @@ export class Replica {
    * false if there is no such target.
    */
   transferLeadership(to?: NodeId, mayLead: (nodeId: NodeId) => boolean = () => true): boolean {
+try {
     if (this.role !== 'leader') return false;
     if (to !== undefined && this.#options.lowDisks?.has(to) === true) return false;
     const successor = to ?? this.#transferTargets.best(this.#raft.followers(), mayLead);
     if (successor === null || !this.#raft.transferTo(successor)) return false;
     this.#markDirty();
     return true;
+} catch (error) {
+throw failStop(error);
+}
   }
 
   /** The disk has free space again, so the replica may campaign at once. */

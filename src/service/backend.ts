@@ -134,6 +134,7 @@ export type TransactionBackend = {
 
 export type Backend = {
   readonly nodeId: NodeId;
+  /** An exception in one of its timers is reported, and ends only that callback. */
   readonly clock: TimerClock;
   readonly settings: ServiceSettings;
   readonly configs: ConfigReader;

@@ -20,6 +20,7 @@ import {
   type PartialPage,
 } from './admin/connection-page.js';
 import type { Backend } from './backend.js';
+import { tasksOf } from './tasks.js';
 
 const CALL_TIMEOUT_MS = 3_000;
 
@@ -132,7 +133,9 @@ export function serveConnections(backend: Backend): void {
   rpc.registerPinned(CONNECTIONS_METHOD, {
     serve: (_key, { isWholeNode, close }, respond): undefined => {
       if (isWholeNode) {
-        void ask(backend, rpc.localShardIds(nodeId), { isWholeNode: false, close }).then(respond);
+        tasksOf(backend).watch(
+          ask(backend, rpc.localShardIds(nodeId), { isWholeNode: false, close }).then(respond),
+        );
       } else if (close === null) {
         respond([...local].flatMap((source) => source.list()));
       } else {

@@ -8,6 +8,7 @@ import type { MonotonicMs } from '../base/units.js';
 import { COMMIT_TIMEOUT_MS } from '../coordinator/limits.js';
 import type { RpcMethod } from '../partition/routing/leader-rpc.js';
 import type { Backend } from './backend.js';
+import { tasksOf } from './tasks.js';
 
 const CALL_TIMEOUT_MS = 15_000;
 const REQUEST_CALLS_MAX = 1_000;
@@ -52,7 +53,7 @@ export class CoordinatorQueue<Call, Result, Request> {
     this.#waiting.push({ call, deadlineMs });
     if (this.#isRunning) return;
     this.#isRunning = true;
-    clock.soon(() => void this.#sendNext());
+    clock.soon(() => tasksOf(this.#backend).watch(this.#sendNext()));
   }
 
   async #sendNext(): Promise<void> {
@@ -72,9 +73,14 @@ export class CoordinatorQueue<Call, Result, Request> {
       await new Promise<void>((resolve) => this.#backend.afterMetadataChange(RETRY_MS, resolve));
       results = await this.#attempt(calls);
     }
-    for (const [index, { call }] of sent.entries()) call.done(results[index] as Result);
+    const tasks = tasksOf(this.#backend);
+    for (const [index, { call }] of sent.entries()) {
+      const result = results[index] as Result;
+      tasks.run(() => call.done(result));
+    }
     this.#isRunning = this.#waiting.length > 0;
-    if (this.#isRunning) this.#backend.clock.soon(() => void this.#sendNext());
+    if (this.#isRunning)
+      this.#backend.clock.soon(() => tasksOf(this.#backend).watch(this.#sendNext()));
   }
 
   async #attempt(calls: readonly Call[]): Promise<Result[] | null> {
@@ -95,7 +101,7 @@ export class CoordinatorQueue<Call, Result, Request> {
     this.#waiting = this.#waiting.filter(({ deadlineMs }) => deadlineMs > nowMs);
     for (const waiting of late) {
       waiting.deadlineMs = Infinity;
-      waiting.call.onTimeout?.();
+      tasksOf(this.#backend).run(() => waiting.call.onTimeout?.());
     }
   }
 }

@@ -5,9 +5,11 @@
  */
 import { isBytes, isFlag, listOf, shape } from '../base/checks.js';
 import { isPinned, pinnedNode } from '../base/pinned-id.js';
+import type { ErrorBoundary } from '../observability/error-boundary.js';
 import type { RpcMethod } from '../partition/routing/leader-rpc.js';
 import type { Backend } from './backend.js';
 import { perThread } from './per-thread.js';
+import { type ReplyFormat, replyPropertiesAs } from './reply-formats.js';
 
 const CALL_TIMEOUT_MS = 5_000;
 const CALL_BYTES_TARGET = 1 << 20;
@@ -35,16 +37,14 @@ export const repliesOf = perThread((backend: Backend) => new Replies(backend));
 export function serveReplies(backend: Backend): void {
   backend.rpc.registerPinned(REPLY_METHOD, {
     serve: ({ topicId }, replies, respond): undefined => {
-      const { consumers } = repliesOf(backend);
-      for (const reply of replies) consumers.get(topicId)?.(reply);
-      respond(consumers.has(topicId));
+      respond(repliesOf(backend).deliver(topicId, replies));
     },
   });
 }
 
 export class Replies {
   /** By address, which is an id that is pinned to this shard. */
-  readonly consumers = new Map<string, (reply: DirectReply) => void>();
+  readonly #consumers = new Map<string, (reply: DirectReply) => void>();
   readonly #backend: Backend;
   /** An address has one call at a time, which keeps the order and forms batches. */
   readonly #waiting = new Map<string, Outgoing[]>();
@@ -55,6 +55,29 @@ export class Replies {
 
   constructor(backend: Backend) {
     this.#backend = backend;
+  }
+
+  /** `onReply` gets the replies of every protocol in `format`, inside its connection's boundary. */
+  listen(
+    address: string,
+    format: ReplyFormat,
+    boundary: ErrorBoundary,
+    onReply: (reply: DirectReply) => void,
+  ): void {
+    const translate = ({ properties, body }: DirectReply) =>
+      onReply({ properties: replyPropertiesAs(format, properties), body });
+    this.#consumers.set(address, boundary.guard(translate));
+  }
+
+  /** False if nothing listened there. */
+  unlisten(address: string): boolean {
+    return this.#consumers.delete(address);
+  }
+
+  /** Returns whether the address has a consumer. */
+  deliver(address: string, replies: readonly DirectReply[]): boolean {
+    for (const reply of replies) this.#consumers.get(address)?.(reply);
+    return this.#consumers.has(address);
   }
 
   hasConsumer(address: string): Promise<boolean> {

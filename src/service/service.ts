@@ -15,6 +15,7 @@ import { type ClusterImage, liveBrokers } from '../control/image/image.js';
 import type { LeaderTable } from '../control/image/leader-table.js';
 import type { ControlOp, ControlResult } from '../control/operations.js';
 import type { ListGroupsRequest, ListGroupsResponse } from '../groups/group-types.js';
+import type { ErrorBoundary } from '../observability/error-boundary.js';
 import {
   type Acks,
   type DeleteOutcome,
@@ -44,6 +45,7 @@ import type {
   ShardBackend,
 } from './backend.js';
 import { Connections } from './connections.js';
+import { ContainedReader } from './contained-reader.js';
 import type { BatchSearch, RecordAtQuery } from './record-at.js';
 import { type Replies, repliesOf } from './replies.js';
 import type { Session } from './session.js';
@@ -64,6 +66,7 @@ import { AtomicCommits } from './atomic/atomic-commits.js';
 import { ClientGroups } from './client-groups/client-groups.js';
 import { ClusterService } from './cluster/cluster-service.js';
 import type { Trace } from '../base/trace-types.js';
+import { tasksOf } from './tasks.js';
 import { TraceLookup, type TraceQuery } from './trace/trace-lookup.js';
 import { Backlogs } from './backlogs/backlogs.js';
 import type { BacklogSampler } from './backlogs/sampler.js';
@@ -93,6 +96,8 @@ const RECORD_OVERHEAD_BYTES = 7;
 /** The operations that are available on every thread. */
 export class Service<B extends Backend = Backend> {
   readonly session: Session;
+  /** The connection's on a shard, and else the thread's. Callbacks and timers run inside it. */
+  readonly boundary: ErrorBoundary;
   readonly access: Access;
   readonly quota: SessionQuota;
   readonly nodeId: NodeId;
@@ -101,14 +106,15 @@ export class Service<B extends Backend = Backend> {
   readonly configs: ConfigReader;
   protected readonly backend: B;
 
-  constructor(backend: B, session: Session) {
+  constructor(backend: B, session: Session, boundary = tasksOf(backend)) {
+    this.boundary = boundary;
     this.backend = backend;
     this.session = session;
-    this.access = new Access(backend.authorizer, session);
+    this.access = new Access(backend.authorizer, session, boundary);
     const isSuperUser = backend.settings.hasAuthorization && this.access.isUnrestricted;
     this.quota = new SessionQuota(backend, session.principal, isSuperUser, session.connection);
     this.nodeId = backend.nodeId;
-    this.clock = backend.clock;
+    this.clock = boundary.clock;
     this.settings = backend.settings;
     this.configs = backend.configs;
   }
@@ -182,9 +188,9 @@ export class Service<B extends Backend = Backend> {
 
   /** A service of the same kind for this connection, acting as another principal. */
   withPrincipal(principal: string | null): this {
-    const Kind = this.constructor as new (backend: B, session: Session) => this;
+    const Kind = this.constructor as new (...args: [B, Session, ErrorBoundary]) => this;
     this.session.connection.principal = principal;
-    return new Kind(this.backend, { ...this.session, principal });
+    return new Kind(this.backend, { ...this.session, principal }, this.boundary);
   }
 
   image(): ClusterImage {
@@ -225,12 +231,16 @@ export class Service<B extends Backend = Backend> {
       partitionDenial(this.access, 'WRITE', key);
     if (denial !== null) return done(produceFailure(denial, null));
     if (!isRetry) this.quota.charge('produce', length);
-    this.backend.partition(key).produce(bytes, start, length, options, done);
+    this.backend.partition(key).produce(bytes, start, length, options, this.boundary.guard(done));
   }
 
   /** Read access to the leader on any node. Without a leader, reads fail with NOT_LEADER. */
   leader(key: PartitionKey): PartitionReader {
-    return guardReader(this.access, key, this.backend.leader(key));
+    return guardReader(
+      this.access,
+      key,
+      new ContainedReader(this.backend.leader(key), this.boundary),
+    );
   }
 
   /** Accounts for sent records. `bytes` were read, of which a page may deliver only some. */
@@ -293,7 +303,11 @@ export class ShardService extends Service<ShardBackend> {
 
   /** ActiveMQ's queues and topics. */
   get destinations(): Destinations {
-    const node = new ShardService(this.backend, { ...this.session, isInternal: true });
+    const node = new ShardService(
+      this.backend,
+      { ...this.session, isInternal: true },
+      this.boundary,
+    );
     return new Destinations({ backend: this.backend, service: this, node });
   }
 
@@ -315,7 +329,7 @@ export class ShardService extends Service<ShardBackend> {
     const denial = partitionDenial(this.access, 'WRITE', key);
     if (denial !== null) return done(denial, null, -1);
     this.quota.charge('produce', RECORD_OVERHEAD_BYTES + options.bytes);
-    this.backend.batches.add(key, record, options, done);
+    this.backend.batches.add(key, record, options, this.boundary.guard(done));
   }
 
   /** Like {@link publishRecord} for pre-encoded records, which must not change until `done`. */
@@ -328,7 +342,7 @@ export class ShardService extends Service<ShardBackend> {
     const denial = partitionDenial(this.access, 'WRITE', key);
     if (denial !== null) return done(denial, null, -1);
     this.quota.charge('produce', blocks.blocks.length);
-    this.backend.batches.addBlocks(key, blocks, options, done);
+    this.backend.batches.addBlocks(key, blocks, options, this.boundary.guard(done));
   }
 
   /**
@@ -341,13 +355,17 @@ export class ShardService extends Service<ShardBackend> {
 
   /** Read access to this node's replica, on whichever shard it is. */
   partition(key: PartitionKey): PartitionReader {
-    return guardReader(this.access, key, this.backend.partition(key));
+    return guardReader(
+      this.access,
+      key,
+      new ContainedReader(this.backend.partition(key), this.boundary),
+    );
   }
 
   describeProducers(key: PartitionKey, done: (result: ProducersResult) => void): void {
     const error = partitionDenial(this.access, 'READ', key);
     if (error !== null) return done({ error, producers: [] });
-    this.backend.partition(key).describeProducers(done);
+    this.backend.partition(key).describeProducers(this.boundary.guard(done));
   }
 
   isOnThisShard(key: PartitionKey): boolean {
@@ -357,7 +375,7 @@ export class ShardService extends Service<ShardBackend> {
   /** Searches a compressed batch by timestamp; null if the batch cannot be read now. */
   recordAt(query: RecordAtQuery, done: (found: BatchSearch | null) => void): void {
     if (partitionDenial(this.access, 'DESCRIBE', query.group) !== null) return done(null);
-    this.backend.recordAt(query, done);
+    this.backend.recordAt(query, this.boundary.guard(done));
   }
 
   /** Whether this process has seen a topic of this name deleted. */
@@ -378,7 +396,7 @@ export class ShardService extends Service<ShardBackend> {
 
   /** Calls `then` once: when the image or a leader changes, or after `msMax`. */
   afterMetadataChange(msMax: number, then: () => void): void {
-    this.backend.afterMetadataChange(msMax, then);
+    this.backend.afterMetadataChange(msMax, this.boundary.guard(then));
   }
 
   /** Calls the group's coordinator; the response is null if that is not on this node. */
@@ -390,17 +408,25 @@ export class ShardService extends Service<ShardBackend> {
   ): void {
     const plan = planGroupCall(this.access, method, request);
     if ('denial' in plan) return done(plan.denial);
-    this.backend.callGroup(method, groupId, plan.request, (response) => {
-      done(response === null ? null : (plan.finish?.(response) ?? response));
-    });
+    this.backend.callGroup(
+      method,
+      groupId,
+      plan.request,
+      this.boundary.guard((response) => {
+        return done(response === null ? null : (plan.finish?.(response) ?? response));
+      }),
+    );
   }
 
   /** Lists the groups that this node coordinates. */
   listGroups(request: ListGroupsRequest, done: (response: ListGroupsResponse) => void): void {
     if (this.access.isLoading) return done({ error: 'COORDINATOR_LOAD_IN_PROGRESS', groups: [] });
-    this.backend.listGroups(request, ({ error, groups }) => {
-      done({ error, groups: visibleGroups(this.access, groups) });
-    });
+    this.backend.listGroups(
+      request,
+      this.boundary.guard(({ error, groups }) => {
+        done({ error, groups: visibleGroups(this.access, groups) });
+      }),
+    );
   }
 
   /** Calls the transactional id's coordinator; NOT_COORDINATOR if that is not on this node. */
@@ -411,9 +437,13 @@ export class ShardService extends Service<ShardBackend> {
   ): void {
     const denial = transactionDenial(this.access, method, request);
     if (denial !== null) return done(denial);
-    this.backend.transactions.call(method, request, (result) => {
-      done(typeof result === 'string' ? result : withVisibleTopics(this.access, result));
-    });
+    this.backend.transactions.call(
+      method,
+      request,
+      this.boundary.guard((result) => {
+        done(typeof result === 'string' ? result : withVisibleTopics(this.access, result));
+      }),
+    );
   }
 
   /** Lists the transactional ids that this node coordinates. */
@@ -421,9 +451,12 @@ export class ShardService extends Service<ShardBackend> {
     if (this.access.isLoading) return done('COORDINATOR_LOAD_IN_PROGRESS');
     const isVisible = ({ transactionalId }: ListedTransaction): boolean =>
       this.access.allows('DESCRIBE', 'TRANSACTIONAL_ID', transactionalId);
-    this.backend.transactions.list(filter, (result) => {
-      done(typeof result === 'string' ? result : result.filter(isVisible));
-    });
+    this.backend.transactions.list(
+      filter,
+      this.boundary.guard((result) => {
+        done(typeof result === 'string' ? result : result.filter(isVisible));
+      }),
+    );
   }
 
   /** Aborts a transaction in one partition that this node leads, without its coordinator. */
@@ -434,7 +467,11 @@ export class ShardService extends Service<ShardBackend> {
   ): void {
     const denial = markerDenial(this.access);
     if (denial !== null) return done(denial);
-    this.backend.transactions.appendMarker(key, { ...marker, isCommit: false }, done);
+    this.backend.transactions.appendMarker(
+      key,
+      { ...marker, isCommit: false },
+      this.boundary.guard(done),
+    );
   }
 
   /** WRITE on any topic is enough (KIP-679). */
@@ -453,13 +490,13 @@ export class ShardService extends Service<ShardBackend> {
   ): void {
     const denial = partitionDenial(this.access, 'DELETE', key);
     if (denial !== null) return done(deleteFailure(denial));
-    this.backend.partition(key).deleteRecords(before, timeoutMs, done);
+    this.backend.partition(key).deleteRecords(before, timeoutMs, this.boundary.guard(done));
   }
 
   /** Asks the partition's leader, on any node, to transfer leadership. */
   transferLeadership(key: PartitionKey, to: NodeId, done: (isTransferring: boolean) => void): void {
     if (!this.access.authorize('ALTER', 'CLUSTER')) return done(false);
-    this.backend.transferLeadership(key, to, done);
+    this.backend.transferLeadership(key, to, this.boundary.guard(done));
   }
 
   async logDir(): Promise<LogDir> {

@@ -31,6 +31,9 @@ function start() {
   const policy = { ...POLICY, priorityMax: 9 };
   const soon = (run: () => void) => void deferred.push(run);
   const queues = new MemoryQueues({
+    onSelectorError: (error) => {
+      throw error;
+    },
     clock: { monotonicMs: () => 0, wallMs: () => 1_000, after: never, wake: never, soon },
     crc: recordChecksum,
     mover: { plan: never, execute: never },

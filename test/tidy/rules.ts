@@ -168,6 +168,11 @@ export const BANS: readonly Ban[] = [
     instead: 'a literal, which regular-expressions.integration.ts proves linear, or re2js',
   },
   {
+    pattern: /(?<!return |: |\| )\bvoid (?![\w.#]+\.delete\()[\w(]/g,
+    within: /^src\/(frontend|service)\//,
+    instead: 'boundary.watch(promise), so that a rejection ends only its failure domain',
+  },
+  {
     pattern: /\bnew AuthorizedSend\b/g,
     within: /^src\//,
     except: /^src\/service\//,

@@ -89,6 +89,11 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Peer handshakes of {{ $labels.instance }} keep failing. Run lograft doctor."
+      - alert: LograftContainedErrors
+        expr: sum without (domain) (increase(lograft_contained_errors_total[15m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has contained an unexpected error. See its log."
       - alert: LograftHangingTransaction
         expr: lograft_oldest_open_transaction_seconds > 900
         for: 5m

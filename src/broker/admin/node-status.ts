@@ -12,6 +12,7 @@ import {
   FEATURE_LEVEL_MAX,
 } from '../../control/image/records.js';
 import type { RecordedRepair } from '../../observability/repairs.js';
+import { FAILURE_DOMAINS, type ShardCounters } from '../../observability/shard-counters.js';
 import type { ReplicaStatus } from '../../partition/access.js';
 import type { AuthFailure } from '../../replication/transport/auth/auth-failures.js';
 import type { LinkStatus } from '../../replication/transport/peer-links.js';
@@ -46,6 +47,8 @@ export type NodeStatusInput = {
   /** The main thread's links: one per node. */
   readonly links: readonly LinkStatus[];
   readonly peerAuthFailures: readonly AuthFailure[];
+  /** Of all threads. */
+  readonly counters: readonly ShardCounters[];
   readonly shards: readonly ShardStatus[];
 };
 
@@ -122,9 +125,18 @@ export function nodeStatus(input: NodeStatusInput): string {
     replicas: [...statuses.values()].map(describeReplica),
     isDiskLow: input.isDiskLow,
     peerAuthFailures: input.peerAuthFailures,
+    containedErrors: containedErrorsOf(input.counters),
     repairs: [...input.repairs, ...shards.flatMap(({ repairs }) => repairs)],
     strays: [...new Set(shards.flatMap(({ strays }) => strays))],
     counters: shards.map(({ counters }) => counters),
+  });
+}
+
+/** Since the start, for the failure domains that have any. */
+function containedErrorsOf(threads: readonly ShardCounters[]): object[] {
+  return FAILURE_DOMAINS.flatMap((domain, i) => {
+    const count = threads.reduce((sum, one) => sum + one.count('containedErrors', i), 0);
+    return count === 0 ? [] : [{ domain, count }];
   });
 }
 

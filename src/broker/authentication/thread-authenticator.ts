@@ -2,6 +2,8 @@
 import type { TimerClock } from '../../base/clock.js';
 import { printable } from '../../base/printable.js';
 import type { BrokerConfig } from '../../config/config.js';
+import type { ReportError } from '../../observability/contained-errors.js';
+import { ErrorBoundary } from '../../observability/error-boundary.js';
 import type { Logger } from '../../observability/logger.js';
 import { rateLimitedWarning } from '../../observability/rate-limited-warning.js';
 import { LOGIN_RESULTS, type ShardCounters } from '../../observability/shard-counters.js';
@@ -15,6 +17,7 @@ type Options = {
   readonly clock: TimerClock;
   readonly logger: Logger;
   readonly counters: ShardCounters;
+  readonly reportError: ReportError;
 };
 
 export function threadAuthenticator(options: Options, users: NodeUsers): Authenticator {
@@ -27,7 +30,8 @@ export function threadAuthenticator(options: Options, users: NodeUsers): Authent
   };
   const verifier = loadJwtVerifier(options);
   return new Authenticator({
-    clock,
+    clock: new ErrorBoundary(options).clock,
+    reportError: options.reportError,
     failureDelayMs: config.cluster.settings['connection.failed.authentication.delay.ms'],
     users: () => users.table(),
     verifyToken: async (token): Promise<LoginResult> =>

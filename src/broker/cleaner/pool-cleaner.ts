@@ -4,6 +4,7 @@
  */
 import { MessageChannel } from 'node:worker_threads';
 import { LograftError } from '../../base/errors.js';
+import { failStop } from '../../base/fail-stop.js';
 import type { CleanDone, Cleaner, CleanJob, CleanResult } from '../../log/compaction/clean-job.js';
 import { CorruptLogError } from '../../log/disk/storage-error.js';
 import { LazyPool } from '../../pool/lazy-pool.js';
@@ -26,7 +27,8 @@ export class PoolCleaner implements Cleaner {
       .run({ job, cancelPort }, [cancelPort])
       .then(outcomeOf, workerFailure)
       .finally(() => port1.close())
-      .then(done);
+      .then(done)
+      .catch(failStop);
     return () => port1.postMessage(null);
   }
 }

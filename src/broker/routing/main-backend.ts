@@ -7,6 +7,7 @@ import { LEADER_NONE, type NodeId } from '../../base/units.js';
 import type { ControlPlane } from '../../control/control-plane.js';
 import { EMPTY_IMAGE } from '../../control/image/image.js';
 import { LeaderTable } from '../../control/image/leader-table.js';
+import { ErrorBoundary } from '../../observability/error-boundary.js';
 import { deliveryOf } from '../../service/delivery/thread-delivery.js';
 import { recordAt, type RecordAtQuery } from '../../service/record-at.js';
 import type { ReportError } from '../../observability/contained-errors.js';
@@ -87,9 +88,7 @@ export function startMainBackend(options: MainBackendOptions): {
 
 /** Searches compressed batches by timestamp on behalf of a shard. */
 function serveRecordSearch(link: ThreadLink, backend: MainBackend): void {
-  link.onCall('record-at', (payload, respond) => {
-    void recordAt(backend, payload as RecordAtQuery).then((found) => respond(found));
-  });
+  link.onRequest('record-at', (payload) => recordAt(backend, payload as RecordAtQuery));
 }
 
 function createBackend(
@@ -111,6 +110,7 @@ function createBackend(
     leader,
   });
   const isCurrent = (): boolean => control()?.registration === 'registered';
+  const tasks = new ErrorBoundary(options);
   const backend: MainBackend = {
     nodeId,
     authorizer: new Authorizer({
@@ -131,7 +131,7 @@ function createBackend(
       }),
     settings: serviceSettings(config),
     quotaUsage: new UsageTable(options.quotaUsage),
-    clock,
+    clock: tasks.clock,
     image,
     isCurrent,
     leaders,
@@ -140,7 +140,7 @@ function createBackend(
     status,
     rpc,
     fetchLocal: (key, request, done) => router.access(key).fetch(request, done),
-    afterMetadataChange: (msMax, then) => options.waiters.next(msMax, then),
+    afterMetadataChange: (msMax, then) => options.waiters.next(msMax, tasks.guard(then)),
     partition: leader,
     leader,
     unready,

@@ -4,6 +4,7 @@ import { Socket } from 'node:net';
 import { assert } from '../../base/assert.js';
 import type { TimerClock } from '../../base/clock.js';
 import type { FrontEnd, MainFrontEnd, MainHost } from '../../frontend/front-end.js';
+import type { ErrorBoundary } from '../../observability/error-boundary.js';
 import type { Logger } from '../../observability/logger.js';
 import type { Session } from '../../service/session.js';
 import type { MainNotices } from '../runtime/thread-messages.js';
@@ -11,6 +12,7 @@ import { connectionsByProtocol, FrontEndSlot } from './front-end-slot.js';
 
 export class MainFrontEnds {
   readonly #logger: Logger;
+  readonly #tasks: ErrorBoundary;
   readonly #slots = new Map<string, FrontEndSlot<MainFrontEnd>>();
   readonly #sockets = new Map<Session, Socket>();
 
@@ -18,6 +20,7 @@ export class MainFrontEnds {
     const { logger, config } = host;
     const connectionsMax = config.cluster.settings['max.connections'];
     this.#logger = logger;
+    this.#tasks = host.tasks;
     for (const { protocol, loadMain, isPreloaded } of frontEnds) {
       if (loadMain === undefined) continue;
       const create = async () => new (await loadMain())(host);
@@ -55,7 +58,12 @@ export class MainFrontEnds {
         slot.release();
       });
       if (unread.length > 0) socket.unshift(unread);
-      frontEnd.accept(socket, session);
+      try {
+        frontEnd.accept(socket, session);
+      } catch (error) {
+        this.#tasks.report('connection', error);
+        socket.destroy();
+      }
     });
     if (isAdmitted) return;
     this.#logger.warn({ protocol, connections: slot.connections }, 'too many client connections');

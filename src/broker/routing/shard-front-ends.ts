@@ -4,10 +4,12 @@ import { shardConnectionsMax } from '../../base/limits.js';
 import type { Listener } from '../../config/listeners.js';
 import type { FrontEnd, ShardFrontEnd, ShardHost } from '../../frontend/front-end.js';
 import type { ConnectionId } from '../../native/sockets.js';
+import { ErrorBoundary } from '../../observability/error-boundary.js';
 import { REFUSALS } from '../../observability/shard-counters.js';
 import type { ShardBackend } from '../../service/backend.js';
 import { ShardService } from '../../service/service.js';
 import { openSession, type Session } from '../../service/session.js';
+import { tasksOf } from '../../service/tasks.js';
 import type { MainNotices } from '../runtime/thread-messages.js';
 import { connectionsByProtocol, FrontEndSlot } from './front-end-slot.js';
 import { rateLimitedWarning, type Warn } from '../../observability/rate-limited-warning.js';
@@ -27,20 +29,25 @@ type Client = {
   readonly session: Session;
 };
 
-type ConnectionOwner = Omit<ShardFrontEnd, 'accept'>;
+type Accepted = Client & { readonly boundary: ErrorBoundary };
+
+/** Closing a socket with unread input resets it, and the client may then miss the error frame. */
+const ABORT_LINGER_MS = 250;
 
 const EVICTED = { kind: 'timeout', reason: 'too many unauthenticated TLS connections' } as const;
 
 export class ShardFrontEnds {
   readonly #options: Options;
   readonly #slots = new Map<string, FrontEndSlot<ShardFrontEnd>>();
-  readonly #clients = new Map<ConnectionId, Client>();
+  readonly #clients = new Map<ConnectionId, Accepted>();
+  readonly #tasks: ErrorBoundary;
   readonly #negotiatingTls = new Set<string>();
   readonly #handshakes: ClientHandshakes | undefined;
   readonly #warnOfHandshake: Warn;
 
   constructor(frontEnds: readonly FrontEnd[], options: Options) {
     this.#options = options;
+    this.#tasks = tasksOf(options.backend);
     const { config, clock, logger, counters, sockets } = options;
     const { settings } = config.cluster;
     const connectionsMax = shardConnectionsMax(settings['max.connections'], settings['num.shards']);
@@ -83,7 +90,7 @@ export class ShardFrontEnds {
     for (const [id, client] of this.#clients) {
       if (client.session !== session) continue;
       if (client.frontEnd.disconnect === undefined) this.#options.sockets.close(id);
-      else client.frontEnd.disconnect(id);
+      else client.boundary.run(() => client.frontEnd.disconnect?.(id));
     }
   }
 
@@ -114,42 +121,88 @@ export class ShardFrontEnds {
     if (!isAdmitted) this.#refuse(fd, protocol, slot.connections);
   }
 
-  /** Undefined if the connection is not a client's. */
-  ownerOf(id: ConnectionId): ConnectionOwner | undefined {
-    return this.#clients.get(id)?.frontEnd ?? this.#handshakeOf(id);
+  /** Like the other socket events, returns false if the connection is not a client's. */
+  onData(id: ConnectionId, bytes: Buffer, start: number, length: number): boolean {
+    const client = this.#clients.get(id);
+    if (client === undefined) {
+      return this.#inHandshake(id, (handshakes) => handshakes.onData(id, bytes, start, length));
+    }
+    try {
+      if (!client.boundary.hasFailed) client.frontEnd.onData(id, bytes, start, length);
+    } catch (error) {
+      client.boundary.fail(error);
+    }
+    return true;
   }
 
-  /** Removes a connection, and returns its front end if it was a client's. */
-  release(id: ConnectionId): ConnectionOwner | undefined {
+  onEvent(id: ConnectionId, event: 'onReadEnded' | 'onDrained'): boolean {
     const client = this.#clients.get(id);
-    this.#clients.delete(id);
-    client?.slot.release();
-    this.#handshakes?.endLogin(id);
-    return client?.frontEnd ?? this.#handshakeOf(id);
+    if (client === undefined) return this.#handshakes?.owns(id) === true;
+    if (!client.boundary.hasFailed) client.boundary.run(() => client.frontEnd[event]?.(id));
+    return true;
+  }
+
+  onClosed(id: ConnectionId, reason: string): boolean {
+    const client = this.#release(id);
+    if (client === undefined) {
+      return this.#inHandshake(id, (handshakes) => handshakes.onClosed(id, reason));
+    }
+    client.boundary.run(() => client.frontEnd.onClosed(id, reason));
+    return true;
   }
 
   tick(): void {
-    this.#handshakes?.tick();
-    for (const { frontEnd } of this.#slots.values()) frontEnd?.tick?.();
+    this.#tasks.run(() => this.#handshakes?.tick());
+    this.#callAll('tick');
   }
 
   retire(): void {
-    for (const { frontEnd } of this.#slots.values()) frontEnd?.retire?.();
+    this.#callAll('retire');
   }
 
   stop(): void {
     this.#handshakes?.stop();
-    for (const slot of this.#slots.values()) {
-      slot.close();
-      slot.frontEnd?.stop();
-    }
+    for (const slot of this.#slots.values()) slot.close();
+    this.#callAll('stop');
+  }
+
+  #callAll(method: 'tick' | 'retire' | 'stop'): void {
+    for (const { frontEnd } of this.#slots.values()) this.#tasks.run(() => frontEnd?.[method]?.());
   }
 
   #accept(id: ConnectionId, client: Client, resume?: ShardFrontEnd['accept']): void {
-    this.#clients.set(id, client);
-    const service = new ShardService(this.#options.backend, client.session);
-    if (resume === undefined) client.frontEnd.accept(id, service);
-    else resume(id, service);
+    const { backend } = this.#options;
+    const { frontEnd, session } = client;
+    const boundary: ErrorBoundary = new ErrorBoundary(backend, {
+      describe: () => ({ listener: session.listener.name, client: session.peer.host }),
+      end: () => this.#abort(id, boundary),
+    });
+    this.#clients.set(id, { ...client, boundary });
+    boundary.run(() => {
+      const service = new ShardService(backend, session, boundary);
+      if (resume === undefined) frontEnd.accept(id, service);
+      else resume(id, service);
+    });
+  }
+
+  /** Nothing here depends on the front end, except for the error frame. */
+  #abort(id: ConnectionId, boundary: ErrorBoundary): void {
+    const { sockets, clock } = this.#options;
+    const frontEnd = this.#clients.get(id)?.frontEnd;
+    clock.after(ABORT_LINGER_MS, () => {
+      if (this.#clients.has(id)) sockets.close(id);
+      boundary.release();
+    });
+    if (frontEnd?.abort !== undefined) frontEnd.abort(id);
+    else if (frontEnd !== undefined) sockets.close(id);
+  }
+
+  #release(id: ConnectionId): Accepted | undefined {
+    const client = this.#clients.get(id);
+    this.#clients.delete(id);
+    client?.slot.release();
+    this.#handshakes?.endLogin(id);
+    return client;
   }
 
   #startTls(id: ConnectionId, resume: ShardFrontEnd['accept']): void {
@@ -182,8 +235,15 @@ export class ShardFrontEnds {
     this.#handshakes.add(plainId, request, resume !== undefined);
   }
 
-  #handshakeOf(id: ConnectionId): ClientHandshakes | undefined {
-    return this.#handshakes?.owns(id) ? this.#handshakes : undefined;
+  #inHandshake(id: ConnectionId, handle: (handshakes: ClientHandshakes) => void): boolean {
+    if (!this.#handshakes?.owns(id)) return false;
+    try {
+      handle(this.#handshakes);
+    } catch (error) {
+      this.#tasks.report('connection', error);
+      this.#options.sockets.close(id);
+    }
+    return true;
   }
 
   #refuse(fd: number, protocol: string, connections: number): void {
@@ -201,7 +261,7 @@ export class ShardFrontEnds {
     assert(this.#clients.has(id), 'the connection belongs to a front end', { id });
     try {
       const { fd, leftover } = sockets.detach(id);
-      this.release(id);
+      this.#release(id);
       // Transferred unless pooled: in a flood of connections, copies would pile up as garbage.
       const input = leftover.length === 0 ? unread : Buffer.concat([unread, leftover]);
       const ownsBuffer = input.length > 0 && input.length === input.buffer.byteLength;

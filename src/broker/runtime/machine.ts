@@ -3,6 +3,7 @@
  * implementation, and `src/testing` has one in memory.
  */
 import { type TimerClock, systemClock } from '../../base/clock.js';
+import { catchingClock, failStop } from '../../base/fail-stop.js';
 import type { LogLevel } from '../../base/log-levels.js';
 import type { Cleaner } from '../../log/compaction/clean-job.js';
 import type { Disk } from '../../log/disk/disk.js';
@@ -26,6 +27,7 @@ import { FRONT_ENDS } from '../../frontend/registry.js';
 import type { ThreadTls } from '../../security/tls/thread-tls.js';
 
 export type Machine = {
+  /** The engine's: an exception in one of its timers ends the process. */
   readonly clock: TimerClock;
   /** `fields` are added to every log line. */
   logger(fields: Record<string, unknown>, level: LogLevel): ThreadLogger;
@@ -54,7 +56,7 @@ export type Machine = {
 const codecs = new CodecPool();
 
 export const thisMachine: Machine = {
-  clock: systemClock,
+  clock: catchingClock(systemClock, failStop),
   logger: createLogger,
   disk: (counters, logger) => meteredDisk(systemClock, counters, logger),
   sockets: (options, tls) => tls?.sockets(options) ?? new SocketLayer(options),

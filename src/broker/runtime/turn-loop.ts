@@ -4,6 +4,7 @@
  * A pause of the thread is detected before any message is handled.
  */
 import type { TimerClock } from '../../base/clock.js';
+import { failStop } from '../../base/fail-stop.js';
 import { PauseDetector } from '../../replication/pause-detector.js';
 
 export type TurnLoopOptions = {
@@ -35,8 +36,12 @@ export class TurnLoop {
 
   /** Also call before work outside a turn, such as timers and calls from other threads. */
   checkForPause(): void {
-    if (this.#gap.check(this.#options.clock.monotonicMs()))
+    if (!this.#gap.check(this.#options.clock.monotonicMs())) return;
+    try {
       this.#options.onPause(this.#gap.elapsedMs);
+    } catch (error) {
+      throw failStop(error);
+    }
   }
 
   end(): void {

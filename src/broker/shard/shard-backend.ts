@@ -1,6 +1,7 @@
 /** Builds the service layer's backend for one shard. */
 import type { TimerClock } from '../../base/clock.js';
 import { FEATURE_LEVEL_MAX } from '../../control/image/records.js';
+import { ErrorBoundary } from '../../observability/error-boundary.js';
 import type { ConfigReader, ServiceSettings, LogDir, ShardBackend } from '../../service/backend.js';
 import type { BatchSearch } from '../../service/record-at.js';
 import type { ReportError } from '../../observability/contained-errors.js';
@@ -42,7 +43,8 @@ export type ShardBackendOptions = {
 };
 
 export function shardBackend(options: ShardBackendOptions): ShardBackend {
-  const { config, clock, main, view, waiters, router, groups, configs, counters } = options;
+  const tasks = new ErrorBoundary(options);
+  const { config, main, view, waiters, router, groups, configs, counters } = options;
   // The main thread's HTTP routes use this shard's record of deletions.
   main.onCall('was-topic-deleted', (name, respond) =>
     respond(view.wasTopicDeleted(name as string)),
@@ -52,7 +54,7 @@ export function shardBackend(options: ShardBackendOptions): ShardBackend {
   main.onNotice('startup-users', (startup) => users.start(startup as StartupUsers));
   return {
     nodeId: config.nodeId,
-    clock,
+    clock: tasks.clock,
     settings: serviceSettings(config),
     quotaUsage: new UsageTable(options.quotaUsage),
     image: () => view.image,
@@ -61,7 +63,7 @@ export function shardBackend(options: ShardBackendOptions): ShardBackend {
     leaders: () => view.leaders,
     lowDisks: () => view.lowDisks,
     isLost: (nodeId) => view.isLost(nodeId),
-    afterMetadataChange: (msMax, then) => waiters.next(msMax, then),
+    afterMetadataChange: (msMax, then) => waiters.next(msMax, tasks.guard(then)),
     controllerId: () => view.controllerId,
     leader: (key) => options.forwarding.leader(key),
     fetchLocal: (key, request, done) => options.forwarding.fetchLocal(key, request, done),

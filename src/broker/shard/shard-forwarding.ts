@@ -4,6 +4,7 @@ import type { PartitionKey } from '../../base/partition-key.js';
 import { isPinned } from '../../base/pinned-id.js';
 import type { NodeId } from '../../base/units.js';
 import { recordChecksum } from '../../native/checksum.js';
+import type { ReportError } from '../../observability/contained-errors.js';
 import type {
   FetchOutcome,
   FetchRequest,
@@ -41,6 +42,7 @@ export type ShardForwardingOptions = {
   readonly view: ShardView;
   readonly router: PartitionRouter;
   readonly readRange: ReadRange;
+  readonly reportError: ReportError;
   readonly appendToMemory: (key: PartitionKey, batch: Uint8Array) => ProduceOutcome;
 };
 
@@ -53,9 +55,12 @@ export class ShardForwarding {
 
   constructor(options: ShardForwardingOptions) {
     this.#options = options;
-    const { main, shards, router } = options;
+    const { main, shards, router, reportError } = options;
     this.#producer = this.#makeProducer();
-    this.rpc = new LeaderRpc({ shards, owner: { main, routeTo: (key) => this.#routeTo(key) } });
+    this.rpc = new LeaderRpc({
+      shards,
+      owner: { main, routeTo: (key) => this.#routeTo(key), reportError },
+    });
     this.rpc.register(PARTITION_METHOD, {
       serve: (key, request, respond) => {
         if (request.kind === 'produce' && isPinned(key.topicId)) {

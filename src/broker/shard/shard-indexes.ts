@@ -2,6 +2,7 @@
 import { DELIVERY_TOPIC, isHistoryTopic, type PartitionKey } from '../../base/partition-key.js';
 import type { Offset } from '../../base/units.js';
 import type { ClusterImage } from '../../control/image/image.js';
+import { FEATURE_LEVEL_SELECTOR_FAILURES } from '../../control/image/records.js';
 import { subscriptionsOf } from '../../control/image/subscriptions.js';
 import { IndexHost } from '../../delivery/index/index-host.js';
 import {
@@ -12,6 +13,7 @@ import {
 } from '../../delivery/index/source-rpc.js';
 import { withPollBudget } from '../../delivery/poll-budget.js';
 import type { Disk } from '../../log/disk/disk.js';
+import type { ReportError } from '../../observability/contained-errors.js';
 import type { Logger } from '../../observability/logger.js';
 import { rateLimitedWarning } from '../../observability/rate-limited-warning.js';
 import type { Partition } from '../../partition/partition.js';
@@ -27,6 +29,7 @@ export type ShardIndexesOptions = {
   readonly shard: Shard;
   readonly view: ShardView;
   readonly rpc: LeaderRpc;
+  readonly reportError: ReportError;
 };
 
 export class ShardIndexes {
@@ -48,6 +51,10 @@ export class ShardIndexes {
       warn: rateLimitedWarning(logger, clock, 'attribute index: read failed'),
       onCorruption: (partition, offset) => shard.reportCorruption(partition, offset),
       startOffsetOf: (key) => startOffsetOf(view.image, key),
+      onFilterError: (error) => {
+        options.reportError('consumer', error);
+        return view.image.featureLevel >= FEATURE_LEVEL_SELECTOR_FAILURES;
+      },
     });
     const budgeted = (rules: typeof TAKE_POLLS) =>
       withPollBudget(clock, rules, (call, done) => rpc.send(SOURCE_METHOD, call, done));

@@ -3,6 +3,7 @@
  * reads all sockets and processes their input, then writes, syncs and sends once for all of it.
  */
 import type { TimerClock, CancelTimer } from '../../base/clock.js';
+import { failStop } from '../../base/fail-stop.js';
 import type { VoterId } from '../../base/partition-key.js';
 import { PEER_OUTBOUND_BYTES_MAX } from '../../base/limits.js';
 import { FEATURE_LEVEL_LARGE_BATCHES } from '../../control/image/records.js';
@@ -69,6 +70,7 @@ import type { ThreadTls } from '../../security/tls/thread-tls.js';
 const HOUSEKEEPING_TICKS = 5;
 
 export class ShardThread {
+  readonly reportError: ReportError;
   readonly #init: ShardInit;
   readonly #machine: Machine;
   readonly #tls: ThreadTls | undefined;
@@ -77,7 +79,7 @@ export class ShardThread {
   readonly #metered: MeteredDisk;
   readonly #disk: WriteBehind;
   readonly #counters: ShardCounters;
-  readonly #reportError: ReportError;
+
   readonly #loop: LoopMeter;
   readonly #others: readonly (ThreadLink | null)[];
   readonly #wal: Wal;
@@ -120,12 +122,13 @@ export class ShardThread {
     const self: VoterId = { nodeId, directoryId: init.directoryId };
     this.#logger = machine.logger({ node: nodeId, shard: index }, settings['log.level']);
     this.#counters = new ShardCounters(settings['metrics.topics.max'], init.counters);
-    this.#reportError = errorReporter(clock, this.#logger, this.#counters);
+    this.reportError = errorReporter(clock, this.#logger, this.#counters);
     this.#loop = new LoopMeter(this.#counters);
     this.#metered = machine.disk(this.#counters, this.#logger);
     this.#disk = this.#metered.disk;
     this.#main = new ThreadLink(init.main);
     this.#others = init.shards.map((port) => (port === null ? null : new ThreadLink(port)));
+    for (const link of [this.#main, ...this.#others]) if (link) link.reportError = this.reportError;
     this.#turn = new TurnLoop({
       clock,
       pauseMs: replicationTuning(settings).raft.electionTicksMin * TICK_MS,
@@ -197,17 +200,19 @@ export class ShardThread {
     return {
       onFrame: (connId, bytes, start, length) => {
         this.#turn.begin();
-        const frontEnd = this.#frontEnds.ownerOf(connId);
-        if (frontEnd !== undefined) frontEnd.onData(connId, bytes, start, length);
-        else this.#links.onFrame(connId, bytes, start, length);
+        if (this.#frontEnds.onData(connId, bytes, start, length)) return;
+        this.#links.onFrame(connId, bytes, start, length);
       },
       onTurnEnd: () => this.#turn.end(),
       onOpened: (connId) => this.#links.onOpened(connId),
       onAccepted: () => {},
-      onClosed: (connId, reason) =>
-        (this.#frontEnds.release(connId) ?? this.#links).onClosed(connId, reason),
-      onReadEnded: (connId) => this.#frontEnds.ownerOf(connId)?.onReadEnded?.(connId),
-      onDrained: (connId) => (this.#frontEnds.ownerOf(connId) ?? this.#links).onDrained?.(connId),
+      onClosed: (connId, reason) => {
+        if (!this.#frontEnds.onClosed(connId, reason)) this.#links.onClosed(connId, reason);
+      },
+      onReadEnded: (connId) => this.#frontEnds.onEvent(connId, 'onReadEnded'),
+      onDrained: (connId) => {
+        if (!this.#frontEnds.onEvent(connId, 'onDrained')) this.#links.onDrained(connId);
+      },
     };
   }
 
@@ -394,7 +399,7 @@ export class ShardThread {
     serveReplies(backend);
     const frontEnds = new ShardFrontEnds(this.#machine.frontEnds, {
       config: this.#init.config,
-      clock: this.#clock,
+      clock: backend.clock,
       logger: this.#logger,
       counters: this.#counters,
       sockets: this.#sockets,
@@ -428,6 +433,7 @@ export class ShardThread {
       view: this.#view,
       router: this.#router,
       readRange: this.#machine.readRange,
+      reportError: this.reportError,
       appendToMemory: ({ topicId }, batch) =>
         this.#delivery.memoryQueues.append(topicId, batch, 'publish'),
     });
@@ -435,6 +441,7 @@ export class ShardThread {
 
   #makeIndexes(): ShardIndexes {
     return new ShardIndexes({
+      reportError: this.reportError,
       machine: this.#machine,
       disk: this.#disk,
       logger: this.#logger,
@@ -513,7 +520,7 @@ export class ShardThread {
       authorizer: this.#authorizer,
       transactions: this.#transactions,
       counters: this.#counters,
-      reportError: this.#reportError,
+      reportError: this.reportError,
       configs: this.#configs,
     });
   }
@@ -552,7 +559,7 @@ export class ShardThread {
       this.#frontEnds.retire();
       respond(this.#shard.retire(targets as TransferTargets));
     });
-    this.#main.onCall('close', (_payload, respond) => void this.#close().then(respond));
+    this.#main.onCall('close', (_payload, respond) => void this.#close().then(respond, failStop));
   }
 
   #on<N extends keyof ShardNotices>(name: N, handler: (notice: ShardNotices[N]) => void): void {

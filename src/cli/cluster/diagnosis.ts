@@ -7,6 +7,7 @@ export type ProblemKind =
   | 'node'
   | 'access'
   | 'peer-authentication'
+  | 'contained-error'
   | 'disk-full'
   | 'replica-failed'
   | 'damaged'
@@ -92,6 +93,13 @@ function nodeProblems(
     const what = `authentication with node ${peer} fails: ${detail}`;
     const help = 'compare `peers` and `tls` in cluster.yml, and their files, on both nodes';
     problems.push({ kind: 'peer-authentication', node, what, help });
+  }
+  const contained = response?.containedErrors ?? [];
+  if (contained.length > 0) {
+    const counts = contained.map(({ domain, count }) => `${domain} ${count}`).join(', ');
+    const what = `has contained unexpected errors since its start: ${counts}`;
+    const help = 'a bug in lograft: report the log lines "unexpected error was contained"';
+    problems.push({ kind: 'contained-error', node, what, help });
   }
   if (response?.isDiskLow === true) {
     const help = 'free space there, or: lograft topic alter TOPIC -c retention.bytes=BYTES';

@@ -60,6 +60,8 @@ export type NodeStatus = {
   readonly repairs?: readonly RepairStatus[];
   readonly isDiskLow?: boolean;
   readonly peerAuthFailures?: readonly { readonly peer: NodeId; readonly detail: string }[];
+  /** Absent before 0.3.0. */
+  readonly containedErrors?: readonly { readonly domain: string; readonly count: number }[];
 };
 
 export type ReplicaStatus = {

@@ -4,6 +4,7 @@
  */
 import { LograftError } from '../../base/errors.js';
 import type { RunningBroker } from '../../broker/broker.js';
+import { containStrayErrors } from '../../broker/runtime/stray-errors.js';
 import { isLoopback } from '../../config/addresses.js';
 import type { ClusterConfig } from '../../config/config.js';
 import { brokerConfig, readResolvedConfig } from '../../config/node-config.js';
@@ -41,6 +42,8 @@ export async function broker(output: Output, options: BrokerOptions): Promise<nu
     ending.then(() => null),
   ]);
   if (running === null) return EXIT.done;
+  process.off('uncaughtException', exitOnFatalError);
+  containStrayErrors(running.reportError, exitOnFatalError);
   serveStatus(running);
   await ending;
   await closeInTime(running);

@@ -2,8 +2,10 @@
  * Controller operations on topics. Validates names, placement and limits in Kafka's order and with
  * its error names, adds records to the draft, and returns one result per topic. Pure.
  */
+import { hasCleanupPolicy } from '../../base/cleanup-policy.js';
 import { isHistoryTopic, isHoldingTopic, type VoterId } from '../../base/partition-key.js';
 import type { NodeId, TopicId } from '../../base/units.js';
+import { reservedTopicProblem } from '../image/reserved-names.js';
 import { refuseCompaction } from './compaction-rules.js';
 import { deleteTopic, updateHistory } from './decide-history.js';
 import { withDynamicConfigs } from '../image/dynamic-configs.js';
@@ -29,6 +31,7 @@ import { isRefusal, type Placement, placePartitions } from './placement.js';
 import { refuseQueueConfigs, refuseQueues } from './queue-rules.js';
 import {
   changeConfigs,
+  effectiveConfigs,
   isQueue,
   refuseConfigs,
   type TopicDefaults,
@@ -123,6 +126,11 @@ export function alterTopic(
     (isQueue(configs) || hasFixedConfigs ? refuseInternal(topic) : null) ??
     refuseQueueConfigs(draft.image, configs) ??
     refuseCompaction(draft.image, configs, defaults) ??
+    refuseReserved(
+      draft.image,
+      { name: topic.name, partitions: topic.partitions.length, configs },
+      context,
+    ) ??
     addWithHistory(draft, { kind: 'topic-configs', topicId: topic.topicId, configs }, context)
   );
 }
@@ -146,6 +154,8 @@ export function createTopic(
   if (refusal !== null) return refusal;
   const placement = placeNew(image, topic, context);
   if (isRefusal(placement)) return placement;
+  const reserved = refuseReserved(image, { name, partitions: placement.length, configs }, context);
+  if (reserved !== null) return reserved;
   const topicId = context.newTopicId();
   const { voters, partitions } = indexed(placement);
   const record = { kind: 'create-topic', name, topicId, configs, voters, partitions } as const;
@@ -176,6 +186,20 @@ function addWithHistory(
     return 'error' in created ? created : null;
   };
   return draft.atomically(() => draft.add(record) ?? updateHistory(draft, record.topicId, create));
+}
+
+/** Without a context, the broker's default cleanup policy is not considered. */
+function refuseReserved(
+  image: ClusterImage,
+  topic: Parameters<typeof reservedTopicProblem>[1],
+  context: TopicDecisionContext | null,
+): Refusal | null {
+  const defaults = context && withDynamicConfigs(context.topicDefaults, image);
+  const problem = reservedTopicProblem(image, topic, (configs) =>
+    hasCleanupPolicy(defaults === null ? configs : effectiveConfigs(configs, defaults), 'compact'),
+  );
+  if (problem === null) return null;
+  return { error: 'POLICY_VIOLATION', message: `Topic '${topic.name}' ${problem}.` };
 }
 
 function refuseExisting(image: ClusterImage, name: string): Refusal | null {
@@ -241,8 +265,10 @@ function addPartitions(
   const have = topic.partitions.length;
   const added = count - have;
   if (added <= 0) return notAnIncrease(name, have, count);
-  const tooMany = refusePartitionCount(image, count, added);
-  if (tooMany !== null) return tooMany;
+  const refusal =
+    refusePartitionCount(image, count, added) ??
+    refuseReserved(image, { name, partitions: count, configs: topic.configs }, null);
+  if (refusal !== null) return refusal;
   const existing = topic.partitions.map(({ replicas }) => replicas);
   const replicationFactor = existing[0]?.length ?? 1;
   if (assignments !== null && assignments.length !== added) {

@@ -212,6 +212,9 @@ export const FEATURE_LEVEL_PARTITION_NUMBERS = 3;
 /** From this feature level on, an MQTT will is ordered before the client's next connection. */
 export const FEATURE_LEVEL_WILL_ORDERING = 4;
 
+/** A data leader tells the dispatcher, and that the consumer, that a selector has thrown. */
+export const FEATURE_LEVEL_SELECTOR_FAILURES = 4;
+
 /** What each feature level allows that the one before it does not. */
 export const FEATURES: Readonly<Record<number, string>> = {
   1: 'everything of the first release',

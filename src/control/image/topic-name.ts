@@ -1,6 +1,7 @@
 /** Kafka's rules for topic names. Pure. */
 import { isInternalTopic } from '../../base/partition-key.js';
 import type { Refusal } from '../operations.js';
+import { isBrokerTopic } from './reserved-names.js';
 
 const NAME_LENGTH_MAX = 249;
 const LEGAL = /^[a-zA-Z0-9._-]+$/;
@@ -23,7 +24,7 @@ export function foldTopicName(name: string): string | null {
 export function refuseCollision(folded: ReadonlyMap<string, string>, name: string): Refusal | null {
   const own = foldTopicName(name);
   const other = own === null ? undefined : folded.get(own);
-  if (other === undefined || other === name) return null;
+  if (other === undefined || other === name || isBrokerTopic(name)) return null;
   return {
     error: 'INVALID_TOPIC_EXCEPTION',
     message: `Topic '${name}' collides with existing topic: ${other}`,

@@ -2,6 +2,7 @@
  * The ready messages that one request may lease, given its selector and the owners of the groups.
  * Valid for one step, during which leasing only removes messages from it. Pure.
  */
+import { FAILED_LABEL } from '../filter/classifier.js';
 import type { Entry, LabelIndex } from './label-index.js';
 import type { RunTable } from './run-table.js';
 import { endOf, inDeliveryOrder, type Place, slice, type TrackedRun } from './tracked-run.js';
@@ -29,6 +30,19 @@ export class ConsumerView {
   get incompleteIndex(): LabelIndex | null {
     const index = this.#labelled?.index;
     return index === undefined || index.isComplete ? null : index;
+  }
+
+  /** The selector has thrown on a message that is still available. */
+  get hasFailed(): boolean {
+    const index = this.#labelled?.index;
+    for (
+      let entry = index?.next(FAILED_LABEL, null);
+      entry;
+      entry = index?.next(FAILED_LABEL, entry)
+    ) {
+      if (index?.resolve(entry) !== undefined) return true;
+    }
+    return false;
   }
 
   /** The first messages in delivery order. With a selector, at most `countMax` of them. */

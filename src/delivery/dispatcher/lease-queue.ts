@@ -29,6 +29,9 @@ import { countOf } from './tracked-run.js';
 
 const NOTHING_LEASED: Leased = { runs: [], deadlineMs: null, hasMore: false };
 
+/** `hasMore` wakes the consumers that wait behind a probe, so that they learn of it too. */
+const SELECTOR_FAILED: Leased = { ...NOTHING_LEASED, hasMore: true, isSelectorFailed: true };
+
 type Waiter = SelectiveWaiter & { readonly reply: Reply<Leased>; readonly timer: Deadline };
 
 type WaiterGrant = Grant & { readonly waiter: Waiter };
@@ -79,6 +82,8 @@ export class LeaseQueue {
       respond: (each, hasMore) => this.#respond(each, hasMore),
       endEmpty: (waiter) => this.#endEmpty(waiter),
       endUnavailable: (waiter) => this.#end(waiter, 'UNAVAILABLE'),
+      endFailed: (waiter) => this.#end(waiter, SELECTOR_FAILED),
+      onFilterFailed: () => this.#onFilterFailed(),
     });
     state.ttlGrace.readyConsumers = () => this.#readyConsumers();
   }
@@ -163,6 +168,11 @@ export class LeaseQueue {
     this.#isTaking = false;
     this.#backOff();
   };
+
+  #onFilterFailed(): void {
+    for (const waiter of [...this.#waiters]) this.#end(waiter, SELECTOR_FAILED);
+    this.#backOff();
+  }
 
   #backOff(): void {
     this.#host.deadlines.set(this.#backoff, this.#host.now() + SOURCE_RETRY_MS);
@@ -286,6 +296,7 @@ export class LeaseQueue {
     const taken = countMax === 0 ? null : yield* ask('take', { mode: 'next', countMax, waitMs });
     this.#isTaking = false;
     if (taken === null) return;
+    if (taken.isFilterFailed) return this.#onFilterFailed();
 
     const priority = this.#priorityAt(demand);
     const hasRuns = taken.runs.length > 0;

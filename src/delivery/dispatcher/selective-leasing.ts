@@ -42,6 +42,8 @@ export type WaiterQueue<W, G> = {
   respond(grant: G, hasMore: boolean): void;
   endEmpty(waiter: W): void;
   endUnavailable(waiter: W): void;
+  endFailed(waiter: W): void;
+  onFilterFailed(): void;
 };
 
 type Turn<W, G> = { readonly waiter: W; readonly view: ConsumerView; grant: G | null };
@@ -126,7 +128,9 @@ export class SelectiveLeasing<W extends SelectiveWaiter, G extends Grant> {
       });
       this.#deal(turns);
       for (const { waiter, view, grant } of turns) {
-        if (grant === null && this.#assess(waiter, view, needs)) isOutranked = true;
+        if (grant !== null) continue;
+        if (view.hasFailed) queue.endFailed(waiter);
+        else if (this.#assess(waiter, view, needs)) isOutranked = true;
       }
     }
     if (isSourceDown) for (const waiter of [...queue.overdue]) queue.endUnavailable(waiter);
@@ -263,6 +267,7 @@ export class SelectiveLeasing<W extends SelectiveWaiter, G extends Grant> {
     const countMax = Math.min(isLook ? 1 : Math.max(demand, available, 1), state.takeCountMax);
     if (countMax === 0) return;
     const taken = yield* ask('take', { mode: 'next', countMax, waitMs });
+    if (taken.isFilterFailed) return this.#queue.onFilterFailed();
     const isLeft = isLook && taken.runs.length > 0;
     if (isLeft) state.dropBelow(taken.logStartOffset);
     else state.admit(taken, this.#host.wallMs());

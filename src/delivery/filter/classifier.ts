@@ -18,6 +18,8 @@ export type Selection = { readonly classifier: Classifier; readonly label: numbe
 /** The label of a record that no selection matches. */
 export const NO_LABEL = 0;
 const MATCHED = 1;
+/** The label of a record on which the classifier has thrown. */
+export const FAILED_LABEL = Number.MAX_SAFE_INTEGER;
 
 /** Returns null as long as the selector has no verdict. */
 type Classify = (record: SelectedRecord, budget: WorkBudget) => number | null;
@@ -64,5 +66,5 @@ function labelOf(text: string): number {
   const bytes = Buffer.from(text);
   sipHash128(SECRET, bytes, 0, bytes.length, digest);
   const hash = ((digest[0] as number) >>> 0) * 2 ** 21 + ((digest[1] as number) >>> 11);
-  return Math.max(hash, MATCHED + 1);
+  return Math.min(Math.max(hash, MATCHED + 1), FAILED_LABEL - 1);
 }

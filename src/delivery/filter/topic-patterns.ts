@@ -7,6 +7,8 @@ import { decodeName } from '../../base/decode-name.js';
 
 /** The log that all these topics share. Also the name of a record without a key. */
 export const PUBSUB_TOPIC = 'pubsub';
+/** Takes its place in a cluster where a client's queue or topic has that name. */
+export const SPARE_PUBSUB_TOPIC = 'lograft-pubsub';
 export const NAME_BYTES_MAX = 65_535;
 /** As in Mosquitto. Each level of a pattern costs a node in a trie. */
 export const LEVELS_MAX = 201;

@@ -12,7 +12,7 @@ import type { Partition } from '../../partition/partition.js';
 import { PageCache } from './chunks/page-cache.js';
 import { CorruptChunk } from './chunks/sealed-chunk.js';
 import { find, type FindRequest, type Found } from './find.js';
-import { PendingCall } from './pending-call.js';
+import { type CallOptions, PendingCall } from './pending-call.js';
 import { ChunkFiles } from './replica/chunk-files.js';
 import { CodecNotLoaded } from './replica/decompressors.js';
 import { ReplicaIndex } from './replica/replica-index.js';
@@ -35,6 +35,7 @@ export type IndexHostOptions = RecordPorts & {
   readonly clock: TimerClock;
   /** The lowest start offset of the partition's subscriptions, or null without any. */
   readonly startOffsetOf: (key: PartitionKey) => Offset | null;
+  readonly onFilterError: CallOptions['onFilterError'];
   readonly chunkRowsMax?: number;
 };
 
@@ -113,6 +114,7 @@ export class IndexHost {
       call,
       partition,
       clock: this.#options.clock,
+      onFilterError: this.#options.onFilterError,
       wake: () => this.#enqueue(hosted),
       respond: (response) => {
         hosted.calls.delete(pending);

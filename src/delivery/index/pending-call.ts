@@ -6,6 +6,7 @@
 import type { CancelTimer, TimerClock } from '../../base/clock.js';
 import type { MonotonicMs, Offset } from '../../base/units.js';
 import type { Partition } from '../../partition/partition.js';
+import { FAILED_LABEL, NO_LABEL } from '../filter/classifier.js';
 import type {
   LocatedMessage,
   LocateRequest,
@@ -21,6 +22,7 @@ import { classify } from './select/classify.js';
 import { cutPosition } from './select/cursors.js';
 import type { IndexedLog } from './select/indexed-log.js';
 import { browse, locate } from './select/inspect.js';
+import { FilterFailure } from './select/skip-reason.js';
 import { take } from './select/take.js';
 import { BUILD_WAIT_MS, type SourceCall, type SourceResponse, waitMsOf } from './source-rpc.js';
 
@@ -36,6 +38,8 @@ export type CallOptions = {
   /** Asks for another {@link PendingCall.attempt}. */
   readonly wake: () => void;
   readonly respond: (response: SourceResponse | null) => void;
+  /** Reports a selector's or filter's exception. False if the dispatcher may be too old for it. */
+  readonly onFilterError: (error: unknown) => boolean;
 };
 
 export class PendingCall {
@@ -81,7 +85,7 @@ export class PendingCall {
     }
     this.#cancelBuildWait?.();
     this.#cancelBuildWait = null;
-    if (divergedAt === null) return this.#serve(log, position);
+    if (divergedAt === null) return this.#containFilter(log, () => this.#serve(log, position));
     const cut = cutPosition(log, position, divergedAt);
     if (this.call.kind === 'take') {
       const { taken } = take(log, { ...this.call.request, position: cut, countMax: 0 });
@@ -89,7 +93,7 @@ export class PendingCall {
       return this.end({ ...taken, ...counts, position: cut, isCaughtUp: false, divergedAt });
     }
     this.#mayWait = false;
-    this.#serve(log, cut);
+    this.#containFilter(log, () => this.#serve(log, cut));
   }
 
   /** Ends a long poll with the current result. */
@@ -111,9 +115,23 @@ export class PendingCall {
     const { kind, request } = this.call;
     const isSlow = clock.monotonicMs() - this.#startMs >= PARTIAL_TAKE_MS;
     if (kind === 'take' && request.mode === 'next' && hasUnseen && isSlow) {
-      return this.end({ ...take(log, request).taken, isCaughtUp: false });
+      return this.#containFilter(log, () =>
+        this.end({ ...take(log, request).taken, isCaughtUp: false }),
+      );
     }
     this.#cancelBuildWait ??= clock.after(BUILD_WAIT_MS, () => this.end(null));
+  }
+
+  #containFilter(log: IndexedLog, serve: () => void): void {
+    try {
+      serve();
+    } catch (error) {
+      if (!(error instanceof FilterFailure)) throw error;
+      const { call } = this;
+      if (!this.#options.onFilterError(error.cause) || call.kind !== 'take') return this.end(null);
+      const { taken } = take(log, { ...call.request, countMax: 0 });
+      this.end({ ...taken, isCaughtUp: false, isFilterFailed: true });
+    }
   }
 
   #serve(log: IndexedLog, position: Position): void {
@@ -126,7 +144,11 @@ export class PendingCall {
       case 'locate':
         return this.#locate(log, { ...request, position });
       case 'classify':
-        return this.end(classify(log, { ...request, position }));
+        return this.end(
+          classify(log, { ...request, position }, (error) =>
+            this.#options.onFilterError(error) ? FAILED_LABEL : NO_LABEL,
+          ),
+        );
       case 'backlog':
         if (this.#mayWait && log.endOffset <= (request.wait?.offset ?? -1))
           this.#wait(log, Infinity);

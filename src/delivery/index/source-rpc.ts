@@ -87,6 +87,7 @@ const RESPONSES: Record<Kind, Check> = {
     isCaughtUp: isFlag,
     logStartOffset: isCount,
     divergedAt: orNull(isCount),
+    isFilterFailed: optional(isFlag),
   }),
   backlog: shape({
     dueCount: isCount,

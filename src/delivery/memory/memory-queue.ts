@@ -29,6 +29,7 @@ export type MemoryQueueHost = Pick<
   'mover' | 'deadlines' | 'now' | 'wallMs' | 'isCommitAborted'
 > & {
   readonly budget: MemoryBudget;
+  onSelectorError(error: unknown): void;
   /** Asks for a {@link MemoryQueue.step} at the end of this loop iteration. */
   schedule(queue: MemoryQueue): void;
 };

@@ -18,7 +18,10 @@ import type { Subscription } from '../subscription.js';
 import { appendedAt, MemoryQueue, type MemoryQueueHost } from './memory-queue.js';
 import type { MemoryRead, MemoryRecords } from './read-rpc.js';
 
-export type MemoryQueuesOptions = Pick<MemoryQueueHost, 'mover' | 'budget' | 'isCommitAborted'> & {
+export type MemoryQueuesOptions = Pick<
+  MemoryQueueHost,
+  'mover' | 'budget' | 'isCommitAborted' | 'onSelectorError'
+> & {
   readonly clock: TimerClock;
   readonly crc: Checksum;
   subscriptionOf(topicId: TopicId): Subscription | undefined;
@@ -44,6 +47,7 @@ export class MemoryQueues {
       mover,
       budget,
       isCommitAborted,
+      onSelectorError: options.onSelectorError,
       deadlines: this.#timers.deadlines,
       now: () => this.#timers.now,
       wallMs: () => clock.wallMs(),

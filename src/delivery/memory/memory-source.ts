@@ -2,6 +2,7 @@
 import { TURN_STEPS } from '../../base/work-budget.js';
 import { NOT_CANCELLABLE } from '../dispatcher/subscription-dispatcher.js';
 import type { SubscriptionHost } from '../dispatcher/subscription-host.js';
+import { FAILED_LABEL } from '../filter/classifier.js';
 import { hasFilter } from '../filter/record-filter.js';
 import { backlog } from '../index/select/backlog.js';
 import { classify } from '../index/select/classify.js';
@@ -12,16 +13,18 @@ import { type SourceCall, type SourceResponse, waitMsOf } from '../index/source-
 import type { LocatedMessage, LocateRequest, MessageSource } from '../message-source.js';
 import type { MemoryLog } from './memory-log.js';
 
-type Timing = Pick<SubscriptionHost, 'deadlines' | 'now'>;
+type Host = Pick<SubscriptionHost, 'deadlines' | 'now'> & {
+  onSelectorError(error: unknown): void;
+};
 
 export class MemorySource {
   readonly #log: MemoryLog;
-  readonly #timing: Timing;
+  readonly #host: Host;
   readonly #polls = new Set<() => void>();
 
-  constructor(log: MemoryLog, timing: Timing) {
+  constructor(log: MemoryLog, host: Host) {
     this.#log = log;
-    this.#timing = timing;
+    this.#host = host;
   }
 
   readonly call: MessageSource = (kind, request, done) =>
@@ -75,7 +78,7 @@ export class MemorySource {
   }
 
   #poll(waitMs: number, respond: () => void): () => void {
-    const { deadlines, now } = this.#timing;
+    const { deadlines, now } = this.#host;
     const cancel = (): void => {
       this.#polls.delete(end);
       deadlines.cancel(timer);
@@ -105,7 +108,10 @@ export class MemorySource {
       case 'locate':
         return locate(log, { ...request, position });
       case 'classify':
-        return classify(log, { ...request, position });
+        return classify(log, { ...request, position }, (error) => {
+          this.#host.onSelectorError(error);
+          return FAILED_LABEL;
+        });
     }
   }
 }

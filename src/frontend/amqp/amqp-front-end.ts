@@ -9,6 +9,7 @@ import { AmqpConnection, type ConnectionHost } from './connection/amqp-connectio
 import { ContentBudget } from './connection/content-assembler.js';
 import { SHARD_PARTIAL_BYTES_MAX } from './connection/limits.js';
 import type { ConnectionInfo } from './connection-info.js';
+import { INTERNAL_ERROR } from './errors.js';
 
 const CHECK_INTERVAL_MS = 50;
 const SHUTDOWN = new AmqpError(
@@ -28,7 +29,6 @@ export class AmqpFrontEnd implements ShardFrontEnd {
       sockets,
       contentBudget: new ContentBudget(SHARD_PARTIAL_BYTES_MAX),
       warn: rateLimitedWarning(logger, clock, 'AMQP channel or connection closed with an error'),
-      warnOfBug: rateLimitedWarning(logger, clock, 'AMQP command failed unexpectedly'),
       onLogin: this.#connections.onLogin,
     };
   }
@@ -57,25 +57,35 @@ export class AmqpFrontEnd implements ShardFrontEnd {
     this.#connections.get(id)?.closeWith(DISCONNECTED);
   }
 
+  abort(id: ConnectionId): void {
+    this.#connections.get(id)?.closeWith(INTERNAL_ERROR);
+  }
+
   tick(): void {
     this.#connections.tick();
   }
 
   retire(): void {
-    for (const connection of this.#connections.values()) connection.drainAndClose(SHUTDOWN);
+    this.#connections.visit((connection) => connection.drainAndClose(SHUTDOWN));
   }
 
   stop(): void {
-    for (const connection of this.#connections.values()) connection.closeWith(SHUTDOWN);
+    this.#connections.visit((connection) => connection.closeWith(SHUTDOWN));
   }
 
   list(): ConnectionInfo[] {
-    return [...this.#connections.values()].flatMap(({ open }) => open?.describe() ?? []);
+    const list: ConnectionInfo[] = [];
+    this.#connections.visit(({ open }) => open && list.push(open.describe()));
+    return list;
   }
 
   close(name: string, reason: string): boolean {
-    const found = [...this.#connections.values()].find(({ open }) => open?.name === name);
-    found?.open?.fail(new AmqpError('CONNECTION_FORCED', reason));
-    return found !== undefined;
+    let isFound = false;
+    this.#connections.visit(({ open }) => {
+      if (open?.name !== name) return;
+      isFound = true;
+      open.fail(new AmqpError('CONNECTION_FORCED', reason));
+    });
+    return isFound;
   }
 }

@@ -32,7 +32,7 @@ export function consumeReplies(
   const routingKey = replyQueueOf(address);
   let congestedBytes = 0;
   replyQueues.set(channel, routingKey);
-  service.replies.consumers.set(address, (reply) => {
+  service.replies.listen(address, 'amqp', service.boundary, (reply) => {
     const bytes = reply.properties.length + reply.body.length;
     congestedBytes = connection.isCongested ? congestedBytes + bytes : 0;
     if (congestedBytes > CONGESTED_BYTES_MAX) return;
@@ -44,7 +44,7 @@ export function consumeReplies(
     onMessage({ routingKey, properties: fitted.rawProperties, body });
   });
   return () => {
-    if (service.replies.consumers.delete(address)) replyQueues.delete(channel);
+    if (service.replies.unlisten(address)) replyQueues.delete(channel);
   };
 }
 

@@ -1,5 +1,4 @@
 /** Translates the errors of the service layer to reply codes. */
-import { InvariantError } from '../../base/assert.js';
 import { type ErrorCode, LograftError } from '../../base/errors.js';
 import { AmqpError, type ReplyName } from '../../protocol/amqp/amqp-error.js';
 import { type Args, type MethodName, METHODS } from '../../protocol/amqp/methods.js';
@@ -13,9 +12,10 @@ const REPLIES: Partial<Record<ErrorCode, ReplyName>> = {
   STORAGE_FULL: 'RESOURCE_ERROR',
 };
 
-/** Null for a bug in a handler. A failed assertion is rethrown, because it must stop the node. */
+export const INTERNAL_ERROR = new AmqpError('INTERNAL_ERROR', 'see the log of this node');
+
+/** Null for a bug. */
 export function toAmqpError(error: unknown): AmqpError | null {
-  if (error instanceof InvariantError) throw error;
   if (error instanceof AmqpError) return error;
   if (error instanceof TopologyError) return new AmqpError(error.reason, error.message);
   if (!(error instanceof LograftError)) return null;

@@ -1,6 +1,6 @@
 /** lograft's own HTTP API and the REST Proxy routes. Main thread. */
 import type { FastifyInstance, FastifyReply } from 'fastify';
-import type { Logger } from '../../observability/logger.js';
+import type { ErrorBoundary } from '../../observability/error-boundary.js';
 import { authorizeRoutes } from './access/authorize-routes.js';
 import { allowNodeOrigins } from './access/node-origins.js';
 import type { HttpApi } from './fastify-app.js';
@@ -34,7 +34,7 @@ import { topicRoutes } from './routes/topics.js';
 import { v3Routes } from './routes/v3.js';
 
 export const LOGRAFT_API: HttpApi = {
-  addRoutes: (app, { version, logger }) => addRoutes(app, version, logger),
+  addRoutes: (app, { version, tasks }) => addRoutes(app, version, tasks),
   prepare: allowNodeOrigins,
   sendProblem,
 };
@@ -42,7 +42,7 @@ export const LOGRAFT_API: HttpApi = {
 export async function addRoutes(
   app: FastifyInstance,
   version: string,
-  logger: Logger,
+  tasks: ErrorBoundary,
 ): Promise<void> {
   authorizeRoutes(app);
   await describeRoutes(app, version);
@@ -57,9 +57,9 @@ export async function addRoutes(
   recordRoutes(app);
   recordSearchRoutes(app);
   streamRoutes(app);
-  eventRoutes(app, logger);
+  eventRoutes(app);
   restProduceRoutes(app, produceQueue);
-  consumerRoutes(app);
+  consumerRoutes(app, tasks);
   groupRoutes(app);
   v3Routes(app);
   importRoutes(app);
@@ -69,7 +69,7 @@ export async function addRoutes(
   aclRoutes(app);
   queueRoutes(app, produceQueue);
   halfMessageRoutes(app, produceQueue);
-  backlogRoutes(app, logger);
+  backlogRoutes(app, tasks);
 }
 
 function sendProblem(reply: FastifyReply, problem: Problem): FastifyReply {

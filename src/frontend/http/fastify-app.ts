@@ -15,7 +15,7 @@ import type { FastifySchemaValidationError } from 'fastify/types/schema.js';
 import { LograftError } from '../../base/errors.js';
 import { HTTP_BODY_BYTES_MAX } from '../../base/limits.js';
 import { httpUrlOf } from '../../config/addresses.js';
-import type { Logger } from '../../observability/logger.js';
+import type { ErrorBoundary } from '../../observability/error-boundary.js';
 import type { MainService } from '../../service/service.js';
 import type { Session } from '../../service/session.js';
 import type { MainHost } from '../front-end.js';
@@ -61,7 +61,7 @@ export async function makeApp(
   logins: MainLogins,
   sessionOf: (socket: Socket) => Session,
 ): Promise<HttpApp> {
-  const { logger } = host;
+  const { tasks } = host;
   const originPolicyOf = originPolicies(host.config);
   let handle: HttpApp['handle'] = () => {};
   const app = Fastify({
@@ -72,8 +72,9 @@ export async function makeApp(
       ignoreTrailingSlash: api.ignoresTrailingSlash ?? false,
     },
     schemaErrorFormatter: invalidText,
-    frameworkErrors: (error, _request, reply) =>
-      void sendProblem(api, reply, problemOf(error, logger)),
+    frameworkErrors: (error, _request, reply) => {
+      sendProblem(api, reply, problemOf(error, tasks));
+    },
     // The listener owns the real server. This one never listens.
     serverFactory: (handler) => {
       handle = handler;
@@ -87,7 +88,7 @@ export async function makeApp(
     // On a connection that stays open, Node discards the body after the response.
     const isUnauthenticated = error instanceof Problem && error.status === 401;
     if (!isUnauthenticated || !reply.raw.shouldKeepAlive) await drainBody(raw);
-    return sendProblem(api, reply, problemOf(error, logger));
+    return sendProblem(api, reply, problemOf(error, tasks));
   });
   app.decorateRequest('service');
   app.addHook('onRequest', async (request, reply) => {
@@ -171,20 +172,20 @@ type Verbose = {
 
 const SHOWN_MAX = 100;
 
-function problemOf(error: FastifyError, logger: Logger): Problem {
+function problemOf(error: FastifyError, tasks: ErrorBoundary): Problem {
   const problem = error instanceof LograftError ? serviceProblem(error) : error;
   if (problem instanceof Problem) return problem;
   if (error.validation !== undefined) {
     return new Problem(400, 'INVALID_REQUEST', error.message);
   }
-  const { statusCode: status = 500, code } = error;
+  const { statusCode: status = 500 } = error;
   if (status === 413) {
     const text = `the body is larger than ${HTTP_BODY_BYTES_MAX} bytes: send fewer records at once`;
     return new Problem(413, 'BODY_TOO_LARGE', text);
   }
   if (status < 500) return new Problem(status, 'INVALID_REQUEST', error.message);
   // An unexpected error is a bug. Log the details, but do not expose them to the client.
-  logger.error({ err: error, code }, 'an HTTP request failed');
+  tasks.report('request', error);
   return new Problem(500, 'INTERNAL', 'internal error: see the broker log');
 }
 

@@ -76,8 +76,10 @@ export class HttpListener implements MainFrontEnd {
         noDelay: true,
       },
       (request, response) => {
-        if (!pipeline.admit(response) || !this.#logins.admit(response)) return;
-        void this.#onRequest(request, response);
+        this.#onRequest(pipeline, request, response).catch((error: unknown) => {
+          this.#host.tasks.report('connection', error);
+          request.socket.destroy();
+        });
       },
     );
     const warn = rateLimitedWarning(this.#host.logger, systemClock, 'client connection refused');
@@ -93,7 +95,8 @@ export class HttpListener implements MainFrontEnd {
     return server;
   }
 
-  async #onRequest(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #onRequest(pipeline: PipelineGuard, request: IncomingMessage, response: ServerResponse) {
+    if (!pipeline.admit(response) || !this.#logins.admit(response)) return;
     this.#app ??= loadApp(
       () => this.loadApi(),
       this.#host,

@@ -155,6 +155,12 @@ export class KafkaFrontEnd implements ShardFrontEnd {
     this.#warn(connection, 'client connection closed', reason);
   }
 
+  /** Kafka has no error frame outside a response. */
+  abort(id: ConnectionId): void {
+    const connection = this.#connections.get(id);
+    if (connection !== undefined) this.#close(connection);
+  }
+
   /**
    * Stops reading. Pending requests still get their responses, and idle connections are closed so
    * that their clients fail over immediately.
@@ -172,8 +178,10 @@ export class KafkaFrontEnd implements ShardFrontEnd {
     const { config, sockets } = this.#host;
     const silentBeforeMs = this.#nowMs() - SILENT_MS;
     for (const connection of this.#connections.values()) {
-      if (connection.lastRequestMs < silentBeforeMs && !this.#renewPermit(connection)) continue;
-      connection.sasl?.closeIfRevoked();
+      connection.service.boundary.run(() => {
+        if (connection.lastRequestMs < silentBeforeMs && !this.#renewPermit(connection)) return;
+        connection.sasl?.closeIfRevoked();
+      });
     }
     const idleMsMax = config.cluster.settings['connections.max.idle.ms'];
     if (idleMsMax === 0) return;
@@ -295,7 +303,9 @@ export class KafkaFrontEnd implements ShardFrontEnd {
   #retryCongested(): void {
     const congested = [...this.#congested];
     this.#congested.clear();
-    for (const connection of congested) this.#advance(connection);
+    for (const connection of congested) {
+      connection.service.boundary.run(() => this.#advance(connection));
+    }
   }
 
   #isOpen(connection: Connection): boolean {

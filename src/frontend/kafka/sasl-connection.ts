@@ -150,9 +150,12 @@ export class SaslConnection {
       return;
     }
     this.#isVerifying = true;
-    this.#exchange(message, (step) => {
-      if (this.#options.isOpen()) this.#onStep(head, step);
-    });
+    this.#exchange(
+      message,
+      this.#options.service.boundary.guard((step) => {
+        if (this.#options.isOpen()) this.#onStep(head, step);
+      }),
+    );
   }
 
   #onStep(head: RequestHead | null, step: SaslStep): void {

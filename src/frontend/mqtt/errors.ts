@@ -1,6 +1,6 @@
 /** Translates the errors of the service layer to reason codes. */
-import { InvariantError } from '../../base/assert.js';
 import { type ErrorCode, LograftError } from '../../base/errors.js';
+import { INTERNAL_ERROR_TEXT } from '../../observability/error-boundary.js';
 import {
   DestinationError,
   type DestinationReason,
@@ -24,9 +24,10 @@ const REASONS: Partial<Record<ErrorCode | DestinationReason | AbortCause, Reason
   'too-large': 'IMPLEMENTATION_SPECIFIC_ERROR',
 };
 
-/** Null for a bug. A failed assertion is rethrown, because it must stop the node. */
+export const INTERNAL_ERROR = new MqttError('UNSPECIFIED_ERROR', INTERNAL_ERROR_TEXT);
+
+/** Null for a bug. */
 export function toMqttError(error: unknown): MqttError | null {
-  if (error instanceof InvariantError) throw error;
   if (error instanceof MqttError) return error;
   if (error instanceof LograftError) return errorOf(error.code, error.message);
   return error instanceof DestinationError ? errorOf(error.reason, error.message) : null;

@@ -10,7 +10,6 @@ import { systemClock } from '../../base/clock.js';
 import { printable } from '../../base/printable.js';
 import type { MonotonicMs } from '../../base/units.js';
 import type { ConnectionId } from '../../native/sockets.js';
-import type { Warn } from '../../observability/rate-limited-warning.js';
 import type { Login } from '../../security/sasl/login.js';
 import type { CloseOptions } from '../../service/mqtt/session-types.js';
 import { ConnectionPermit } from '../../service/quota/connection-quota.js';
@@ -23,7 +22,7 @@ import { decodePacket, packetLength, readVersion } from './codec/decode.js';
 import { type Connect, type Disconnect, PACKET } from './codec/packets.js';
 import { MqttError, protocolError, REASON } from './codec/reasons.js';
 import { connectOptionsOf, expiryMsOf } from './connect-options.js';
-import { toMqttError } from './errors.js';
+import { INTERNAL_ERROR, toMqttError } from './errors.js';
 import {
   CLOSING_MS_MAX,
   CONNECT_BYTES_MAX,
@@ -42,7 +41,6 @@ const CONNECT_HEAD_BYTES = 16;
 const WITH_WILL: CloseOptions = { hasWill: true };
 
 export type ConnectionHost = StreamHost & {
-  readonly warnOfBug: Warn;
   /** Received by all connections, and not handled yet. */
   inputBytes: number;
   onLogin(id: ConnectionId): void;
@@ -74,7 +72,7 @@ export class MqttConnection implements Connection, StreamReceiver {
     this.#id = id;
     this.#service = service;
     this.#host = host;
-    this.stream = new ByteStream(id, service.session, host, this);
+    this.stream = new ByteStream(id, service, host, this);
     this.output = new PacketOutput(this.stream);
   }
 
@@ -100,7 +98,7 @@ export class MqttConnection implements Connection, StreamReceiver {
   resume(): void {
     if (!this.#isWaiting) return;
     this.#isWaiting = false;
-    this.#host.clock.soon(() => this.#run());
+    this.#service.clock.soon(() => this.#run());
   }
 
   report(cause: unknown): MqttError {
@@ -108,9 +106,9 @@ export class MqttConnection implements Connection, StreamReceiver {
     const clientId = printable(connection.clientName);
     const fields = { client: peer.host, user: this.#login?.user, clientId };
     const error = toMqttError(cause);
-    if (error === null) this.#host.warnOfBug({ ...fields, err: cause });
+    if (error === null) this.#service.boundary.fail(cause);
     else this.#host.warn({ ...fields, reason: printable(error.message) });
-    return error ?? new MqttError('UNSPECIFIED_ERROR', "internal error: see the node's log");
+    return error ?? INTERNAL_ERROR;
   }
 
   fail(error: unknown): void {
@@ -124,7 +122,15 @@ export class MqttConnection implements Connection, StreamReceiver {
     this.#deadlineMs = systemClock.monotonicMs() + CLOSING_MS_MAX;
     this.#take(this.#input.length);
     if (this.#client === null) this.#end();
-    else void this.#closeClient(this.#client, error, options);
+    else this.#service.boundary.watch(this.#closeClient(this.#client, error, options));
+  }
+
+  /** Like `close`, but it does not wait for the publishes in progress, which may never end. */
+  abort(): void {
+    if (this.#client === null) return this.close(INTERNAL_ERROR);
+    this.output.disconnect(INTERNAL_ERROR);
+    this.stream.end();
+    this.close(null);
   }
 
   tick(nowMs: MonotonicMs): void {
@@ -194,7 +200,7 @@ export class MqttConnection implements Connection, StreamReceiver {
     const pauseMs = this.#service.quota.pauseMs('produce');
     if (pauseMs === 0) return false;
     this.#isThrottled = true;
-    this.#host.clock.after(pauseMs, () => {
+    this.#service.clock.after(pauseMs, () => {
       this.#isThrottled = false;
       this.resume();
     });
@@ -229,12 +235,14 @@ export class MqttConnection implements Connection, StreamReceiver {
 
   #runAlone(work: Promise<void>): void {
     this.#isBusy = true;
-    void work
-      .catch((error) => this.fail(error))
-      .then(() => {
-        this.#isBusy = false;
-        this.resume();
-      });
+    this.#service.boundary.watch(
+      work
+        .catch((error) => this.fail(error))
+        .then(() => {
+          this.#isBusy = false;
+          this.resume();
+        }),
+    );
   }
 
   async #connect(packet: Connect): Promise<void> {

@@ -22,13 +22,11 @@ export class MqttFrontEnd implements ShardFrontEnd {
     this.#host = {
       config,
       sockets,
-      clock,
       protocolName: 'MQTT',
       subprotocols: ['mqtt', 'mqttv3.1'],
       messageBytesMax: PACKET_BYTES_MAX,
       inputBytes: 0,
       warn: rateLimitedWarning(logger, clock, 'MQTT packet or connection refused'),
-      warnOfBug: rateLimitedWarning(logger, clock, 'MQTT packet failed unexpectedly'),
       onLogin: this.#connections.onLogin,
     };
   }
@@ -56,12 +54,16 @@ export class MqttFrontEnd implements ShardFrontEnd {
     this.#connections.get(id)?.close(DISCONNECTED);
   }
 
+  abort(id: ConnectionId): void {
+    this.#connections.get(id)?.abort();
+  }
+
   tick(): void {
     this.#connections.tick();
   }
 
   retire(): void {
-    for (const connection of this.#connections.values()) connection.close(SHUTDOWN);
+    this.#connections.visit((connection) => connection.close(SHUTDOWN));
   }
 
   stop(): void {

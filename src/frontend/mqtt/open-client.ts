@@ -148,7 +148,7 @@ export class OpenClient implements Client, SessionListener {
       const result = stored[i] as SubscribeResult;
       if (result === 'granted') continue;
       results[index] = this.connection.report(refusalOf(result, pattern));
-      void this.#shared?.remove(pattern);
+      this.service.boundary.watch(this.#shared?.remove(pattern));
     }
     this.connection.output.subscribed(packetId, results);
     this.#shared?.start();

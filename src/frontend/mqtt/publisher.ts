@@ -87,9 +87,11 @@ export class Publisher {
    */
   release(packetId: number): void {
     const done = this.#reserve('PUBCOMP', packetId, 0);
-    Promise.resolve(this.#commits?.get(packetId))
-      .then(() => this.#client.session.release(packetId))
-      .then(() => done(null), done);
+    this.#client.service.boundary.watch(
+      Promise.resolve(this.#commits?.get(packetId))
+        .then(() => this.#client.session.release(packetId))
+        .then(() => done(null), done),
+    );
   }
 
   /** Resolves once every packet so far has its response, or none will get one. */
@@ -166,6 +168,7 @@ export class Publisher {
     const finished: Promise<void> = commit().then(() => finish(null), finish);
     commits.set(packetId, finished);
     this.#lastCommit = finished;
+    this.#client.service.boundary.watch(finished);
   }
 
   async #commit(id: string, name: string, packet: Publish, headers: readonly RecordHeader[]) {

@@ -88,7 +88,8 @@ export class SharedSubscriptions {
     this.#inFlight.delete(packetId);
     subscription.consumer.settle(received, ACK);
     const isRemoved = this.#subscriptions.get(subscription.options.pattern) !== subscription;
-    if (--subscription.inFlightCount === 0 && isRemoved) void this.#close(subscription, true);
+    if (--subscription.inFlightCount === 0 && isRemoved)
+      this.#client.service.boundary.watch(this.#close(subscription, true));
   }
 
   /** Sends as many waiting messages as the window and the socket take. */

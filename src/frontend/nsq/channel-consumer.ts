@@ -42,9 +42,11 @@ export class ChannelConsumer {
       },
       onClosed: client.close,
     });
-    void this.#consumer.registered.then((result) => {
-      if (result === 'in-use') client.close();
-    });
+    this.#client.service.boundary.watch(
+      this.#consumer.registered.then((result) => {
+        if (result === 'in-use') client.close();
+      }),
+    );
   }
 
   /** Returns the response, if there is one. Throws NsqError. */
@@ -68,7 +70,7 @@ export class ChannelConsumer {
 
   close(): void {
     this.#isClosing = true;
-    void this.#consumer.close();
+    this.#client.service.boundary.watch(this.#consumer.close());
   }
 
   #settle({ name, params }: Command): Buffer | null {

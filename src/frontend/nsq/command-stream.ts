@@ -5,6 +5,7 @@
 import type { TimerClock } from '../../base/clock.js';
 import type { MonotonicMs } from '../../base/units.js';
 import type { ConnectionId, Sockets } from '../../native/sockets.js';
+import type { ErrorBoundary } from '../../observability/error-boundary.js';
 import { textFrame } from './codec.js';
 import type { Command, CommandParser } from './command-parser.js';
 import type { Compression } from './compression.js';
@@ -23,6 +24,7 @@ type Response = Buffer | NsqError;
 type Options = {
   readonly id: ConnectionId;
   readonly sockets: Sockets;
+  readonly boundary: ErrorBoundary;
   readonly clock: TimerClock;
   readonly parser: CommandParser;
   /** Later commands wait for a returned promise. */
@@ -147,6 +149,12 @@ export class CommandStream {
     this.release();
   }
 
+  /** Sends the error ahead of the pending responses, and nothing after it. */
+  abort({ code, message }: NsqError): void {
+    this.write(textFrame('error', `${code} ${message}`));
+    this.release();
+  }
+
   /** The socket has closed, or has another owner. */
   release(): void {
     this.#isStopped = true;
@@ -208,12 +216,14 @@ export class CommandStream {
 
   #await(name: string, running: Promise<void>): void {
     this.#isBusy = true;
-    running.then(
-      () => {
-        this.#isBusy = false;
-        this.schedule();
-      },
-      (error) => this.respond(commandFailure(name, error)),
+    this.#options.boundary.watch(
+      running.then(
+        () => {
+          this.#isBusy = false;
+          this.schedule();
+        },
+        (error) => this.respond(commandFailure(name, error)),
+      ),
     );
   }
 }

@@ -6,6 +6,7 @@
 import type { Prng } from '../../base/prng.js';
 import type { MonotonicMs } from '../../base/units.js';
 import type { ConnectionId, Sockets } from '../../native/sockets.js';
+import type { ErrorBoundary } from '../../observability/error-boundary.js';
 import type { Login } from '../../security/sasl/login.js';
 import { ConnectionPermit } from '../../service/quota/connection-quota.js';
 import type { ShardService } from '../../service/service.js';
@@ -35,6 +36,7 @@ export type ConnectionHost = {
 
 export class NsqConnection {
   readonly stream: CommandStream;
+  readonly boundary: ErrorBoundary;
   readonly #host: ConnectionHost;
   readonly #permit = new ConnectionPermit();
   #service: ShardService;
@@ -51,11 +53,13 @@ export class NsqConnection {
     host: ConnectionHost,
     negotiated?: ClientOptions,
   ) {
+    this.boundary = service.boundary;
     this.#host = host;
     this.#service = service;
     this.stream = new CommandStream({
       id,
       sockets: host.sockets,
+      boundary: service.boundary,
       clock: service.clock,
       parser: new CommandParser(negotiated === undefined, (command) => this.#admit(command)),
       execute: (command) => this.#execute(command),

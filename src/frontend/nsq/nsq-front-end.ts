@@ -3,11 +3,13 @@ import { shardConnectionsMax } from '../../base/limits.js';
 import { Prng } from '../../base/prng.js';
 import type { MonotonicMs } from '../../base/units.js';
 import type { ConnectionId } from '../../native/sockets.js';
+import { INTERNAL_ERROR_TEXT } from '../../observability/error-boundary.js';
 import type { ShardService } from '../../service/service.js';
 import type { ShardFrontEnd, ShardHost } from '../front-end.js';
 import { PendingLogins } from '../pending-logins.js';
 import type { ClientOptions } from './identify.js';
 import { type ConnectionHost, NsqConnection } from './nsq-connection.js';
+import { NsqError } from './nsq-error.js';
 
 const CHECK_INTERVAL_MS = 100;
 
@@ -60,18 +62,23 @@ export class NsqFrontEnd implements ShardFrontEnd {
     this.#logins.delete(id);
   }
 
+  abort(id: ConnectionId): void {
+    this.#connections.get(id)?.stream.abort(new NsqError('E_INTERNAL', INTERNAL_ERROR_TEXT));
+  }
+
   tick(): void {
     if (this.#connections.size === 0) return;
     const nowMs = this.#host.clock.monotonicMs();
     if (nowMs < this.#checkAtMs) return;
     this.#checkAtMs = nowMs + CHECK_INTERVAL_MS;
-    for (const connection of this.#connections.values()) connection.tick(nowMs);
+    for (const connection of this.#connections.values()) {
+      connection.boundary.run(() => connection.tick(nowMs));
+    }
   }
 
   stop(): void {
-    for (const { stream } of this.#connections.values()) {
-      if (stream.hasPendingResponses) stream.stop();
-      else stream.close();
+    for (const { stream, boundary } of this.#connections.values()) {
+      boundary.run(() => (stream.hasPendingResponses ? stream.stop() : stream.close()));
     }
   }
 }

@@ -44,9 +44,11 @@ export function publish(
     service.sendMessage(topic, messageOf(body, name === 'DPUB' ? Number(params[1]) : 0), respond);
     return;
   }
-  sendBatch(service, topic, body).then(
-    (outcomes) => respond(outcomes.find(({ error }) => error !== null)),
-    (error) => done(commandFailure(name, error)),
+  service.boundary.watch(
+    sendBatch(service, topic, body).then(
+      (outcomes) => respond(outcomes.find(({ error }) => error !== null)),
+      (error) => done(commandFailure(name, error)),
+    ),
   );
 }
 

@@ -180,7 +180,7 @@ export class JmsConnection {
   #defer(request: Request, work: Promise<void> | void): 'deferred' | void {
     if (work === undefined) return;
     const done = this.#link.defer(request);
-    work.then(() => done(null), done);
+    this.#service.boundary.watch(work.then(() => done(null), done));
     return 'deferred';
   }
 }

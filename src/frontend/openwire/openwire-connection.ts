@@ -45,7 +45,6 @@ let shared = new DataOutput();
 export type ConnectionHost = {
   readonly sockets: Sockets;
   readonly warn: Warn;
-  readonly warnOfBug: Warn;
   onLogin(id: ConnectionId): void;
 };
 
@@ -134,11 +133,12 @@ export class OpenWireConnection implements Link {
     this.#state = 'draining';
     this.#deadlineMs = systemClock.monotonicMs() + DRAIN_MS_MAX;
     this.input.discard();
-    this.#onIdle = async () => {
+    const finish = async () => {
       await this.#jms?.close();
       if (cause !== null) this.close(cause);
       this.#output.end();
     };
+    this.#onIdle = () => this.#service.boundary.watch(finish());
     if (this.#pending === 0) this.#onIdle();
   }
 
@@ -257,7 +257,7 @@ export class OpenWireConnection implements Link {
       done(error);
     };
     this.#isBusy = true;
-    work.then(() => finish(null), finish);
+    this.#service.boundary.watch(work.then(() => finish(null), finish));
   }
 
   #respond({ commandId, isResponseRequired }: Request, error: unknown): void {
@@ -265,10 +265,8 @@ export class OpenWireConnection implements Link {
     if (error === null) {
       if (isResponseRequired) this.send({ kind: 'Response', correlationId: commandId });
     } else if (error instanceof MalformedError) this.close(error);
-    else if (!(error instanceof DestinationError)) {
-      this.#host.warnOfBug({ client: this.#service.session.peer.host, err: error });
-      this.close(new DestinationError('illegal-state', "internal error: see the node's log"));
-    } else if (this.#failsOver(error)) this.close(error);
+    else if (!(error instanceof DestinationError)) this.#service.boundary.fail(error);
+    else if (this.#failsOver(error)) this.close(error);
     else {
       const exception = throwableOf(error);
       if (isResponseRequired) {
@@ -290,7 +288,7 @@ export class OpenWireConnection implements Link {
     this.#state = 'closed';
     this.#deadlineMs = systemClock.monotonicMs() + LINGER_MS;
     this.input.discard();
-    void this.#jms?.close();
+    this.#service.boundary.watch(this.#jms?.close());
   }
 
   #warn(reason: string): void {

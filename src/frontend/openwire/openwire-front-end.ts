@@ -1,5 +1,6 @@
 /** The OpenWire connections of one shard. */
 import type { ConnectionId } from '../../native/sockets.js';
+import { INTERNAL_ERROR_TEXT } from '../../observability/error-boundary.js';
 import { rateLimitedWarning } from '../../observability/rate-limited-warning.js';
 import { DestinationError } from '../../service/destinations/destination-error.js';
 import type { ShardService } from '../../service/service.js';
@@ -8,6 +9,7 @@ import type { ShardFrontEnd, ShardHost } from '../front-end.js';
 import { type ConnectionHost, OpenWireConnection } from './openwire-connection.js';
 
 const CHECK_INTERVAL_MS = 100;
+const INTERNAL_ERROR = new DestinationError('unavailable', INTERNAL_ERROR_TEXT);
 const SHUTDOWN = new DestinationError('unavailable', 'the node is shutting down');
 const DISCONNECTED = new DestinationError('illegal-state', 'closed by an administrator');
 
@@ -21,7 +23,6 @@ export class OpenWireFrontEnd implements ShardFrontEnd {
     this.#host = {
       sockets,
       warn: rateLimitedWarning(logger, clock, 'OpenWire command or connection failed'),
-      warnOfBug: rateLimitedWarning(logger, clock, 'OpenWire command failed unexpectedly'),
       onLogin: this.#connections.onLogin,
     };
   }
@@ -49,15 +50,19 @@ export class OpenWireFrontEnd implements ShardFrontEnd {
     this.#connections.get(id)?.close(DISCONNECTED);
   }
 
+  abort(id: ConnectionId): void {
+    this.#connections.get(id)?.close(INTERNAL_ERROR);
+  }
+
   tick(): void {
     this.#connections.tick();
   }
 
   retire(): void {
-    for (const connection of this.#connections.values()) connection.drain(SHUTDOWN);
+    this.#connections.visit((connection) => connection.drain(SHUTDOWN));
   }
 
   stop(): void {
-    for (const connection of this.#connections.values()) connection.close(SHUTDOWN);
+    this.#connections.visit((connection) => connection.close(SHUTDOWN));
   }
 }

@@ -45,7 +45,7 @@ export class CheckBacks {
     if (known !== undefined) return void known.producers.add(producer);
     const group = { producers: new Set([producer]) };
     this.#groups.set(name, group);
-    void this.#run(name, group);
+    producer.service.boundary.watch(this.#run(name, group));
   }
 
   delete(name: string, producer: Producer): void {
@@ -93,7 +93,8 @@ async function poll(group: string, producer: Producer, signal: AbortSignal): Pro
     return true;
   } catch (error) {
     if (error instanceof LograftError) return signal.aborted;
-    throw error;
+    service.boundary.fail(error);
+    return false;
   }
 }
 

@@ -1,6 +1,7 @@
 /** The consumer groups of one connection: memberships, subscriptions and pending offset resets. */
 import { systemClock } from '../../base/clock.js';
 import type { MonotonicMs, Offset } from '../../base/units.js';
+import type { ErrorBoundary } from '../../observability/error-boundary.js';
 import { topicNameOf } from '../../service/access/rocketmq-names.js';
 import type { GroupOffset, GroupQueue } from '../../groups/client/client-calls.js';
 import type { Membership } from '../../service/client-groups/client-groups.js';
@@ -68,8 +69,10 @@ export class Consumers {
   readonly #cursors = new Map<string, Cursor>();
   #expireAtMs: MonotonicMs = 0;
   #isClosed = false;
+  readonly #boundary: ErrorBoundary;
 
-  constructor(notify: Notify) {
+  constructor(notify: Notify, boundary: ErrorBoundary) {
+    this.#boundary = boundary;
     this.#notify = notify;
   }
 
@@ -86,7 +89,7 @@ export class Consumers {
       Object.assign(known, { details, heardAtMs });
       return known.membership.ready;
     }
-    void this.leave(groupId);
+    this.#boundary.watch(this.leave(groupId));
     if (this.#members.size >= GROUPS_MAX) throw invalid(`a client may join ${GROUPS_MAX} groups`);
     const membership = service.clientGroups.join(
       { groupId, clientId, topics, details: JSON.stringify(details) },
@@ -132,7 +135,7 @@ export class Consumers {
     if (nowMs < this.#expireAtMs) return;
     this.#expireAtMs = nowMs + EXPIRY_INTERVAL_MS;
     for (const [groupId, { heardAtMs }] of this.#members) {
-      if (nowMs - heardAtMs > SILENCE_MS_MAX) void this.leave(groupId);
+      if (nowMs - heardAtMs > SILENCE_MS_MAX) this.#boundary.watch(this.leave(groupId));
     }
     for (const [key, { usedAtMs }] of this.#cursors) {
       if (nowMs - usedAtMs > SILENCE_MS_MAX) this.#cursors.delete(key);
@@ -141,7 +144,7 @@ export class Consumers {
 
   close(): void {
     this.#isClosed = true;
-    for (const groupId of [...this.#members.keys()]) void this.leave(groupId);
+    for (const groupId of [...this.#members.keys()]) this.#boundary.watch(this.leave(groupId));
   }
 
   #reset(groupId: string, offsets: readonly GroupOffset[]): void {

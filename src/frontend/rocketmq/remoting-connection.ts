@@ -8,6 +8,7 @@ import { concurrencyLimit } from '../../base/concurrency-limit.js';
 import { LograftError } from '../../base/errors.js';
 import type { MonotonicMs } from '../../base/units.js';
 import type { ConnectionId, Sockets } from '../../native/sockets.js';
+import { INTERNAL_ERROR_TEXT } from '../../observability/error-boundary.js';
 import type { Warn } from '../../observability/rate-limited-warning.js';
 import { ConnectionPermit } from '../../service/quota/connection-quota.js';
 import type { ShardService } from '../../service/service.js';
@@ -47,7 +48,6 @@ export type ConnectionHost = {
   readonly sockets: Sockets;
   readonly checkBacks: CheckBacks;
   readonly warn: Warn;
-  readonly warnOfBug: Warn;
   onLogin(id: ConnectionId): void;
 };
 
@@ -83,7 +83,7 @@ export class RemotingConnection implements Client, Producer {
     this.#shard = shard;
     this.service = service;
     this.host = encodeHost(peer.host, peer.port);
-    this.consumers = new Consumers(this.notify);
+    this.consumers = new Consumers(this.notify, service.boundary);
     this.replies = new ReplyInbox(service, (content) => {
       if (!this.isCongested) this.notify(content);
     });
@@ -121,7 +121,8 @@ export class RemotingConnection implements Client, Producer {
       if (!(error instanceof LograftError)) throw error;
       return this.#close(error.message);
     }
-    if ((command.flag & RESPONSE_FLAG) === 0) void this.#serve(command, frame.length);
+    if ((command.flag & RESPONSE_FLAG) === 0)
+      this.service.boundary.watch(this.#serve(command, frame.length));
   }
 
   whenWritable<T>(read: () => Promise<T>): Promise<T> {
@@ -220,12 +221,12 @@ export class RemotingConnection implements Client, Producer {
     const { code, flag } = command;
     const client = this.service.session.peer.host;
     const known = failureOf(code, error);
-    if (known === null) this.#shard.warnOfBug({ client, code, err: error });
+    if (known === null) this.service.boundary.report('request', error);
     // The client never learns of this one.
     else if ((flag & ONE_WAY_FLAG) !== 0) this.#shard.warn({ client, code, reason: known.remark });
     if (known?.code === RESPONSE.NO_PERMISSION)
       return routeWhenRefused(this.service, command) ?? known;
-    return known ?? { code: RESPONSE.SYSTEM_ERROR, remark: "internal error: see the node's log" };
+    return known ?? { code: RESPONSE.SYSTEM_ERROR, remark: INTERNAL_ERROR_TEXT };
   }
 
   #updateReading(): void {

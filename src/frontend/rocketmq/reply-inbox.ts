@@ -27,17 +27,22 @@ export class ReplyInbox {
     const service = this.#service;
     if (this.#address === null) {
       this.#address = pinnedId(service.nodeId, (key) => service.isOnThisShard(key));
-      service.replies.consumers.set(this.#address, ({ properties, body }) => {
-        const fields = JSON.parse(asBuffer(properties).toString()) as Record<string, string>;
-        this.#notify({ code: NOTICE.REPLY, fields, body });
-      });
+      service.replies.listen(
+        this.#address,
+        'rocketmq',
+        service.boundary,
+        ({ properties, body }) => {
+          const fields = JSON.parse(asBuffer(properties).toString()) as Record<string, string>;
+          this.#notify({ code: NOTICE.REPLY, fields, body });
+        },
+      );
     }
     return clientId + this.#address;
   }
 
   close(): void {
     this.#isClosed = true;
-    if (this.#address !== null) this.#service.replies.consumers.delete(this.#address);
+    if (this.#address !== null) this.#service.replies.unlisten(this.#address);
   }
 }
 

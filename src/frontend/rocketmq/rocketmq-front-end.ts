@@ -26,7 +26,6 @@ export class RocketMqFrontEnd implements ShardFrontEnd {
       sockets,
       checkBacks: new CheckBacks(),
       warn: rateLimitedWarning(logger, clock, 'RocketMQ request refused'),
-      warnOfBug: rateLimitedWarning(logger, clock, 'RocketMQ request failed unexpectedly'),
       onLogin: this.#connections.onLogin,
     };
   }
@@ -52,7 +51,7 @@ export class RocketMqFrontEnd implements ShardFrontEnd {
   }
 
   stop(): void {
-    for (const connection of this.#connections.values()) connection.stop();
+    this.#connections.visit((connection) => connection.stop());
   }
 }
 

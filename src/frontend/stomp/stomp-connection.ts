@@ -11,7 +11,7 @@ import { systemClock } from '../../base/clock.js';
 import { printable } from '../../base/printable.js';
 import type { MonotonicMs } from '../../base/units.js';
 import type { ConnectionId } from '../../native/sockets.js';
-import type { Warn } from '../../observability/rate-limited-warning.js';
+import { INTERNAL_ERROR_TEXT } from '../../observability/error-boundary.js';
 import type { Login } from '../../security/sasl/login.js';
 import { DestinationError } from '../../service/destinations/destination-error.js';
 import { BODY_BYTES_MAX } from '../../service/destinations/limits.js';
@@ -39,7 +39,6 @@ const CONNECT_MS_MAX = 10_000;
 const CLOSING_MS_MAX = 60_000;
 
 export type ConnectionHost = StreamHost & {
-  readonly warnOfBug: Warn;
   onLogin(id: ConnectionId): void;
 };
 
@@ -66,7 +65,7 @@ export class StompConnection implements Peer, StreamReceiver {
     this.#id = id;
     this.#service = service;
     this.#host = host;
-    this.stream = new ByteStream(id, service.session, host, this);
+    this.stream = new ByteStream(id, service, host, this);
   }
 
   get version(): Version {
@@ -121,12 +120,20 @@ export class StompConnection implements Peer, StreamReceiver {
     this.release();
   }
 
+  /** Unlike `abort`, it lets the ERROR frame reach a client that is still sending. */
+  endWithInternalError(): void {
+    this.#state = 'closing';
+    this.#sendError(new DestinationError('unavailable', INTERNAL_ERROR_TEXT), undefined);
+    this.stream.end();
+    this.#session?.stopDeliveries();
+  }
+
   /** The socket is closed, or may be. */
   release(): void {
     this.#state = 'closing';
     this.#deadlineMs = Infinity;
     this.#session?.stopDeliveries();
-    void this.#session?.client.close();
+    this.#service.boundary.watch(this.#session?.client.close());
     this.#permit.release();
     this.stream.destroy();
   }
@@ -156,7 +163,7 @@ export class StompConnection implements Peer, StreamReceiver {
     this.#isAwaitingClient = true;
     client.whenReady(() => {
       this.#isAwaitingClient = false;
-      this.#host.clock.soon(() => this.#run());
+      this.#service.clock.soon(() => this.#run());
     });
     return true;
   }
@@ -164,7 +171,7 @@ export class StompConnection implements Peer, StreamReceiver {
   #resume(): void {
     if (!this.#isWaiting) return;
     this.#isWaiting = false;
-    this.#host.clock.soon(() => this.#run());
+    this.#service.clock.soon(() => this.#run());
   }
 
   #onFrame(frame: ClientFrame): void {
@@ -183,10 +190,12 @@ export class StompConnection implements Peer, StreamReceiver {
     }
     if (!(running instanceof Promise)) return;
     this.#isBusy = true;
-    void running.catch(onError).then(() => {
-      this.#isBusy = false;
-      this.#resume();
-    });
+    this.#service.boundary.watch(
+      running.catch(onError).then(() => {
+        this.#isBusy = false;
+        this.#resume();
+      }),
+    );
   }
 
   async #connect({ command, headers }: Frame, done: Done): Promise<void> {
@@ -247,9 +256,11 @@ export class StompConnection implements Peer, StreamReceiver {
       this.#permit.release();
       done(outcome, () => this.stream.end());
     };
-    void (client?.flush() ?? Promise.resolve()).then(
-      () => finish(error),
-      (flushError) => finish(error ?? flushError),
+    this.#service.boundary.watch(
+      (client?.flush() ?? Promise.resolve()).then(
+        () => finish(error),
+        (flushError) => finish(error ?? flushError),
+      ),
     );
   }
 
@@ -274,9 +285,9 @@ export class StompConnection implements Peer, StreamReceiver {
   #sendError(error: unknown, receipt: string | undefined): void {
     const fields = { client: this.#service.session.peer.host, user: this.#login?.user };
     const isKnown = error instanceof ProtocolError || error instanceof DestinationError;
-    const reason = isKnown ? printable(error.message) : "internal error: see the node's log";
-    if (isKnown) this.#host.warn({ ...fields, reason });
-    else this.#host.warnOfBug({ ...fields, err: error });
+    if (!isKnown) return this.#service.boundary.fail(error);
+    const reason = printable(error.message);
+    this.#host.warn({ ...fields, reason });
     const body = Buffer.from(`${reason}\n`);
     const headers = new Map([['message', reason]]);
     if (receipt !== undefined) headers.set('receipt-id', receipt);

@@ -22,13 +22,11 @@ export class StompFrontEnd implements ShardFrontEnd {
     this.#host = {
       config,
       sockets,
-      clock,
       protocolName: 'STOMP',
       // Early clients, and ActiveMQ's own examples, offer the last one.
       subprotocols: ['v12.stomp', 'v11.stomp', 'v10.stomp', 'stomp'],
       messageBytesMax: FRAME_BYTES_MAX,
       warn: rateLimitedWarning(logger, clock, 'STOMP frame or connection refused'),
-      warnOfBug: rateLimitedWarning(logger, clock, 'STOMP frame failed unexpectedly'),
       onLogin: this.#connections.onLogin,
     };
   }
@@ -54,15 +52,19 @@ export class StompFrontEnd implements ShardFrontEnd {
     this.#connections.get(id)?.fail(DISCONNECTED);
   }
 
+  abort(id: ConnectionId): void {
+    this.#connections.get(id)?.endWithInternalError();
+  }
+
   tick(): void {
     this.#connections.tick();
   }
 
   retire(): void {
-    for (const connection of this.#connections.values()) connection.fail(SHUTDOWN);
+    this.#connections.visit((connection) => connection.fail(SHUTDOWN));
   }
 
   stop(): void {
-    for (const connection of this.#connections.values()) connection.abort(SHUTDOWN.message);
+    this.#connections.visit((connection) => connection.abort(SHUTDOWN.message));
   }
 }

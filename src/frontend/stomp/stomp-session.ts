@@ -114,7 +114,7 @@ export class StompSession {
       else transaction.settle(consumer, each, settlement);
     }
     if (transaction !== null || !frame.headers.has('receipt')) done(null);
-    else this.client.flush().then(() => done(null), done);
+    else this.client.boundary.watch(this.client.flush().then(() => done(null), done));
   }
 
   #deliveryOf(frame: Frame): Delivery {

@@ -10,10 +10,12 @@
  */
 import { assert } from '../../base/assert.js';
 import { type Check, isCount, isText, shape } from '../../base/checks.js';
+import { isFatal } from '../../base/fail-stop.js';
 import type { PartitionKey } from '../../base/partition-key.js';
 import { shardOf } from '../../base/hash.js';
 import { isPinned, pinnedId } from '../../base/pinned-id.js';
 import type { NodeId, TopicId } from '../../base/units.js';
+import type { ReportError } from '../../observability/contained-errors.js';
 import {
   type CancelCall,
   INDEFINITE,
@@ -66,6 +68,8 @@ export type LeaderRpcOptions = {
   readonly owner?: {
     readonly main: ThreadLink;
     readonly routeTo: (key: PartitionKey) => LeaderRoute;
+    /** Without it, an exception in a handler reaches the caller. */
+    readonly reportError?: ReportError;
   };
 };
 
@@ -74,6 +78,9 @@ type NamedCall = { name: string; call: LeaderCall<unknown> };
 type Envelope = PartitionKey & { name: string; request: unknown };
 
 const isEnvelope = shape({ name: isText, topicId: isText, partition: isCount });
+
+/** No method has this response, and every version takes an invalid one as an indefinite result. */
+const NO_RESULT = -0.5;
 
 export class LeaderRpc {
   readonly #options: LeaderRpcOptions;
@@ -141,7 +148,7 @@ export class LeaderRpc {
     if (route === 'local') {
       const respond = (response: unknown) => done({ error: null, response: response as Response });
       const { handler } = this.#mustFind(method.name, key.topicId);
-      return handler.serve(key, request, respond) ?? NOTHING_TO_CANCEL;
+      return this.#serve(method.name, handler, key, request, respond, () => done(INDEFINITE));
     }
     return callPeer(route, method, call, done);
   }
@@ -152,7 +159,38 @@ export class LeaderRpc {
     const { name, topicId, partition, request } = envelope as Envelope;
     const found = this.#find(name, topicId);
     if (found === undefined || !found.method.isRequest(request)) return null;
-    return found.handler.serve({ topicId, partition }, request, respond) ?? NOTHING_TO_CANCEL;
+    const key = { topicId, partition };
+    return this.#serve(name, found.handler, key, request, respond, () => respond(NO_RESULT));
+  }
+
+  /** A handler that throws may have had an effect, so `onFailed` must report an unknown outcome. */
+  #serve(
+    name: string,
+    handler: RpcHandler<unknown, unknown>,
+    key: PartitionKey,
+    request: unknown,
+    respond: (response: unknown) => void,
+    onFailed: () => void,
+  ): CancelCall {
+    let state = 'open' as 'open' | 'responding' | 'done';
+    try {
+      const cancel = handler.serve(key, request, (response) => {
+        if (state !== 'open') return;
+        state = 'responding';
+        respond(response);
+        state = 'done';
+      });
+      return cancel ?? NOTHING_TO_CANCEL;
+    } catch (error) {
+      const reportError = this.#options.owner?.reportError;
+      // What a local caller's own callback throws belongs to that caller's failure domain.
+      if (reportError === undefined || state === 'responding' || isFatal(error)) throw error;
+      reportError('request', error, { method: name });
+    }
+    if (state === 'done') return NOTHING_TO_CANCEL;
+    state = 'done';
+    onFailed();
+    return NOTHING_TO_CANCEL;
   }
 
   #start({ name, call }: NamedCall, done: RpcCallback): CancelCall {

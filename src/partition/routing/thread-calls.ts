@@ -2,6 +2,7 @@
 import {
   type CancelCall,
   INDEFINITE,
+  NOTHING_TO_CANCEL,
   type RpcCallback,
   type RpcResult,
 } from '../../replication/transport/rpc-session.js';
@@ -48,7 +49,13 @@ export function serveThread(
       complete(INDEFINITE);
       cancel();
     });
-    const cancel = start(payload, complete);
+    let cancel = NOTHING_TO_CANCEL;
+    try {
+      cancel = start(payload, complete);
+    } catch (error) {
+      open.delete(id);
+      throw error;
+    }
   });
   link.onNotice(`${method}-cancel`, (id) => open.get(id as number)?.());
 }

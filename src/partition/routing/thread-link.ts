@@ -6,7 +6,10 @@
 import type { TransferListItem } from 'node:worker_threads';
 import { assert } from '../../base/assert.js';
 import { type ErrorCode, LograftError } from '../../base/errors.js';
+import { failStop, isFatal } from '../../base/fail-stop.js';
 import { THREAD_CALLS_MAX } from '../../base/limits.js';
+import type { ReportError } from '../../observability/contained-errors.js';
+import { INTERNAL_ERROR_TEXT } from '../../observability/error-boundary.js';
 
 /** Responds to a call. `transfer` lists the buffers of `result` to move. */
 export type Respond = (result: unknown, transfer?: readonly TransferListItem[]) => void;
@@ -29,7 +32,11 @@ type Wire =
 
 type Pending = (error: LograftError | null, result: unknown) => void;
 
+const UNKNOWN_OUTCOME = { code: 'TIMED_OUT', message: INTERNAL_ERROR_TEXT } as const;
+
 export class ThreadLink {
+  /** Without it, an unexpected exception in a call's handler ends the process. */
+  reportError: ReportError | null = null;
   readonly #port: ThreadPort;
   readonly #calls = new Map<string, CallHandler>();
   readonly #requests = new Map<string, (payload: unknown) => Promise<unknown>>();
@@ -39,7 +46,14 @@ export class ThreadLink {
 
   constructor(port: ThreadPort) {
     this.#port = port;
-    port.on('message', (wire) => this.#receive(wire as Wire));
+    port.on('message', (wire) => {
+      try {
+        this.#receive(wire as Wire);
+      } catch (error) {
+        // Notices and responses drive the engine.
+        failStop(error);
+      }
+    });
     port.on('close', () => this.#failAll());
   }
 
@@ -118,10 +132,9 @@ export class ThreadLink {
   #serve(id: number, method: string, payload: unknown): void {
     const work = this.#requests.get(method);
     if (work !== undefined) {
-      work(payload).then(
-        (result) => this.#port.postMessage({ kind: 'response', id, result } satisfies Wire),
-        (error: unknown) => this.#sendFailure(id, error),
-      );
+      new Promise((resolve) => resolve(work(payload)))
+        .then((result) => this.#port.postMessage({ kind: 'response', id, result } satisfies Wire))
+        .catch((error: unknown) => this.#sendFailure(id, method, error));
       return;
     }
     const handler = this.#calls.get(method);
@@ -131,14 +144,16 @@ export class ThreadLink {
         this.#port.postMessage({ kind: 'response', id, result } satisfies Wire, transfer ?? []);
       });
     } catch (error) {
-      this.#sendFailure(id, error);
+      this.#sendFailure(id, method, error);
     }
   }
 
-  /** Only expected errors go back to the caller. Any other is a bug and ends the process. */
-  #sendFailure(id: number, error: unknown): void {
-    if (!(error instanceof LograftError)) throw error;
-    const { code, message } = error;
+  /** After an unexpected error, the caller learns only that the outcome is unknown. */
+  #sendFailure(id: number, method: string, error: unknown): void {
+    const isExpected = error instanceof LograftError;
+    if (!isExpected && (this.reportError === null || isFatal(error))) throw failStop(error);
+    if (!isExpected) this.reportError?.('request', error, { method });
+    const { code, message } = isExpected ? error : UNKNOWN_OUTCOME;
     this.#port.postMessage({ kind: 'failure', id, code, message } satisfies Wire);
   }
 

@@ -4,6 +4,7 @@
  * record instead of its newest. Nothing in the batch tells which release stored it. Shard thread.
  */
 import type { Clock } from '../../base/clock.js';
+import { failStop } from '../../base/fail-stop.js';
 import type { Offset, WallMs } from '../../base/units.js';
 import type { SegmentFile } from '../../log/retention.js';
 import type { Logger } from '../../observability/logger.js';
@@ -39,7 +40,7 @@ export class ExpiryCheck {
     if (segmentAge === undefined || certain === offset) return;
     const isIdle = this.#pending.size === 0;
     this.#pending.add(partition);
-    if (isIdle) void this.#checkPending(segmentAge);
+    if (isIdle) this.#checkPending(segmentAge).catch(failStop);
   }
 
   async #checkPending(segmentAge: SegmentAge): Promise<void> {

@@ -6,6 +6,8 @@
 import { createHmac, randomBytes } from 'node:crypto';
 import type { TimerClock } from '../../base/clock.js';
 import type { SaslMechanism } from '../../config/listeners.js';
+import type { ReportError } from '../../observability/contained-errors.js';
+import { INTERNAL_ERROR_TEXT } from '../../observability/error-boundary.js';
 import { HashQueue } from './hash-queue.js';
 import { secretOf } from './imported-hash.js';
 import { failure, type Login, type LoginResult, type SaslStep, unavailable } from './login.js';
@@ -41,6 +43,7 @@ export type SaslExchange = (message: Buffer, done: (step: SaslStep) => void) => 
 type Options = {
   readonly clock: TimerClock;
   readonly failureDelayMs: number;
+  readonly reportError: ReportError;
   readonly users: () => UserTable;
   readonly verifyToken: (token: string) => Promise<LoginResult>;
   readonly record: (client: LoginClient, event: LoginEvent) => void;
@@ -71,19 +74,29 @@ export class Authenticator {
   startSasl(client: LoginClient, mechanism: SaslMechanism, principal?: string): SaslExchange {
     const step = this.#stepOf(client, mechanism);
     return (message, done) => {
-      void step(message).then((next) => {
-        const isOther = next.kind === 'success' && next.principal !== (principal ?? next.principal);
-        const result = isOther ? failure('re-authentication cannot change the principal') : next;
-        if (result.kind === 'challenge') this.#options.clock.soon(() => done(result));
-        else this.#finish(client, result, done);
-      });
+      void step(message)
+        .catch(this.#onBug)
+        .then((next) => {
+          const isOther =
+            next.kind === 'success' && next.principal !== (principal ?? next.principal);
+          const result = isOther ? failure('re-authentication cannot change the principal') : next;
+          if (result.kind === 'challenge') this.#options.clock.soon(() => done(result));
+          else this.#finish(client, result, done);
+        });
     };
   }
 
   /** For protocols that send a password or token without SASL. */
   verify(client: LoginClient, credentials: Credentials, done: (result: LoginResult) => void): void {
-    void this.#check(client, credentials).then((result) => this.#finish(client, result, done));
+    void this.#check(client, credentials)
+      .catch(this.#onBug)
+      .then((result) => this.#finish(client, result, done));
   }
+
+  readonly #onBug = (error: unknown): LoginResult => {
+    this.#options.reportError('request', error);
+    return unavailable(INTERNAL_ERROR_TEXT);
+  };
 
   /** For every request. Records each rejection, but only the first success of a connection. */
   verifySignature(

@@ -2,8 +2,8 @@
  * Batches the events of TLS connections into turns. They join the native layer's turn if this event
  * loop iteration has one, and otherwise get their own after the poll phase.
  */
+import { failStop } from '../../base/fail-stop.js';
 import type { SocketHandler } from '../../native/sockets.js';
-import { reportUncaught } from '../../native/uncaught.js';
 import type { TlsConnection } from './tls-connection.js';
 
 /** Holds the frames of one turn that span TLS records. Further ones get their own buffers. */
@@ -73,7 +73,7 @@ export class TlsTurns {
       try {
         connection.deliver();
       } catch (error) {
-        reportUncaught(error);
+        failStop(error);
       }
     }
     try {

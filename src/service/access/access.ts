@@ -5,6 +5,7 @@
 import { LograftError } from '../../base/errors.js';
 import { printable } from '../../base/printable.js';
 import type { TopicId } from '../../base/units.js';
+import type { ErrorBoundary } from '../../observability/error-boundary.js';
 import { type AclOperation, CLUSTER_RESOURCE } from '../../security/acl/acl-binding.js';
 import {
   type AclIndex,
@@ -43,6 +44,7 @@ export class Access {
   readonly isUnrestricted: boolean;
   readonly #authorizer: Authorizer;
   readonly #session: Session;
+  readonly #boundary: ErrorBoundary | undefined;
   /** Null if no ACL applies to the session. */
   readonly #subject: Subject | null;
   #cache: Partial<Record<ProtectedResource, Map<string, OperationSet>>> = {};
@@ -53,10 +55,11 @@ export class Access {
   #lastTopicId: TopicId | null = null;
   #lastTopicName: string | undefined;
 
-  constructor(authorizer: Authorizer, session: Session) {
+  constructor(authorizer: Authorizer, session: Session, boundary?: ErrorBoundary) {
     const { principal, peer } = session;
     this.#authorizer = authorizer;
     this.#session = session;
+    this.#boundary = boundary;
     this.isUnrestricted =
       session.isInternal ?? (principal !== null && authorizer.isUnrestricted(principal));
     // Without an address, a DENY for the client's host could not be applied.
@@ -128,7 +131,7 @@ export class Access {
 
   /** See {@link Authorizer.watch}. */
   watch(onChange: () => void): () => void {
-    return this.#authorizer.watch(onChange);
+    return this.#authorizer.watch(this.#boundary?.guard(onChange) ?? onChange);
   }
 
   /** Clears the caches if the ACLs have changed. */

@@ -15,7 +15,7 @@ const RENEWAL_TIMEOUT_MS = 30_000;
 
 export type LeaseBackend = Pick<
   Backend,
-  'nodeId' | 'clock' | 'image' | 'control' | 'afterMetadataChange'
+  'nodeId' | 'clock' | 'image' | 'control' | 'afterMetadataChange' | 'reportError'
 >;
 
 export class MetadataLease {
@@ -32,7 +32,9 @@ export class MetadataLease {
   /** Also renews a lease that is half over. */
   isHeld(): boolean {
     const leftMs = this.#untilMs - this.#backend.clock.monotonicMs();
-    if (leftMs > 0 && leftMs < METADATA_LEASE_MS / 2) void this.#renew();
+    if (leftMs > 0 && leftMs < METADATA_LEASE_MS / 2) {
+      this.#renew().catch((error) => this.#backend.reportError('task', error));
+    }
     return leftMs > 0;
   }
 

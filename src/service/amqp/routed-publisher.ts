@@ -10,6 +10,7 @@ import { findQueue } from '../../control/image/topology/lookup.js';
 import { queueResource } from '../../control/image/topology/resources.js';
 import { ROUTING_TOO_COSTLY, route } from '../../control/image/topology/route.js';
 import { headersOf } from '../../delivery/moves/move-headers.js';
+import type { ErrorBoundary } from '../../observability/error-boundary.js';
 import type { RecordHeader } from '../../records/record-writer.js';
 import type { Access } from '../access/access.js';
 import type { Backend } from '../backend.js';
@@ -48,6 +49,7 @@ export type RoutedMessage = {
 };
 
 type PublisherSession = {
+  readonly boundary: ErrorBoundary;
   readonly access: Access;
   readonly quota: SessionQuota;
   readonly topology: Topology;
@@ -67,9 +69,10 @@ export class RoutedPublisher {
   /** Selects this publisher's partition of a topic that has several, which keeps its order. */
   readonly #ordinal: number;
 
-  constructor(backend: Backend, { access, quota, topology }: PublisherSession, vhost: string) {
+  constructor(backend: Backend, session: PublisherSession, vhost: string) {
+    const { boundary, access, quota, topology } = session;
     this.#backend = backend;
-    this.#session = { access, quota, topology };
+    this.#session = { boundary, access, quota, topology };
     this.#vhost = vhost;
     this.#thread = threadStateOf(backend);
     this.#ordinal = backend.nodeId + this.#thread.count++;
@@ -124,16 +127,17 @@ export class RoutedPublisher {
     let failure: WriteResult | null = null;
     let mayBeStale = false;
     if (left === 0) return done(null);
-    const finish = (): void => {
+    const { boundary } = this.#session;
+    const finish = boundary.guard((): void => {
       if (--left > 0) return;
-      if (failure === null && mayBeStale) void this.#checkReplaced(routed).then(done);
+      if (failure === null && mayBeStale) boundary.watch(this.#checkReplaced(routed).then(done));
       else done(failure);
-    };
+    });
     const write: OrderedWrite = {
       record: { key, value: message.body, headers, timestamp: clock.wallMs() },
       bytes,
       deadlineMs: clock.monotonicMs() + WRITE_TIMEOUT_MS,
-      done: (result, { topicId }) => {
+      done: boundary.guard((result, { topicId }) => {
         mayBeStale ||= result === QUEUE_DELETED && message.exchange === '';
         // A full queue is expected, and must not hide another queue's failure.
         const isWorse = failure === null || failure.error === 'QUEUE_FULL';
@@ -148,7 +152,7 @@ export class RoutedPublisher {
           void turnsOf(this.#backend).run(run);
         }
         finish();
-      },
+      }),
     };
     for (const target of targets) {
       if (typeof target !== 'string') {

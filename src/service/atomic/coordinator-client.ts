@@ -11,6 +11,7 @@ import { coordinatorOf } from '../../delivery/atomic/commit-token.js';
 import type { Backend } from '../backend.js';
 import { deliveryOf } from '../delivery/thread-delivery.js';
 import { ensureHalfTopic, HALF_PARTITIONS } from '../half/half-client.js';
+import { tasksOf } from '../tasks.js';
 
 const CALL_MS_MAX = 30_000;
 const RESOLVE_MS_MAX = 5_000;
@@ -94,7 +95,7 @@ export class CoordinatorClient {
     if (this.#finishedTokens.push(token) > 1) return;
     this.#backend.clock.after(FORGET_DELAY_MS, () => {
       for (const each of this.#finishedTokens.splice(0))
-        void this.forget(coordinatorOf(each), each);
+        tasksOf(this.#backend).watch(this.forget(coordinatorOf(each), each));
     });
   }
 

@@ -16,6 +16,7 @@ import type {
 } from '../../groups/client/client-calls.js';
 import { LOCKS_MAX } from '../../groups/client/limits.js';
 import { identityOf } from '../../groups/offsets/topic-identity.js';
+import type { ErrorBoundary } from '../../observability/error-boundary.js';
 import type { Access } from '../access/access.js';
 import type { Backend } from '../backend.js';
 import type { Session } from '../session.js';
@@ -42,19 +43,25 @@ export type Membership = {
   leave(): Promise<void>;
 };
 
-type Client = { readonly session: Session; readonly access: Access };
+type Client = {
+  readonly session: Session;
+  readonly access: Access;
+  readonly boundary: ErrorBoundary;
+};
 
 const PARTITION_MAX = 2 ** 31 - 1;
 /** It would not survive UTF-8, so an id would differ between nodes. */
 const LONE_SURROGATE = /\p{Surrogate}/u;
 
 export class ClientGroups {
+  readonly #boundary: ErrorBoundary;
   readonly #backend: Backend;
   readonly #session: Session;
   readonly #access: Access;
   readonly #thread: ThreadGroups;
 
-  constructor(backend: Backend, { session, access }: Client) {
+  constructor(backend: Backend, { session, access, boundary }: Client) {
+    this.#boundary = boundary;
     this.#backend = backend;
     this.#session = session;
     this.#access = access;
@@ -76,7 +83,7 @@ export class ClientGroups {
       }
       return { clientId, host: peer.host, details: text, topics: [...new Set(names)].sort() };
     };
-    const local = { connectionId: connection.id, listener };
+    const local = { connectionId: connection.id, boundary: this.#boundary, listener };
     const { ready, update, leave } = this.#thread.join(groupId, local, memberOf(topics, details));
     return { ready, update: (names, text) => update(memberOf(names, text)), leave };
   }

@@ -14,10 +14,12 @@ import {
   UNAVAILABLE,
 } from '../../groups/client/client-calls.js';
 import { coordinatorOf } from '../../groups/coordinator-of.js';
+import type { ErrorBoundary } from '../../observability/error-boundary.js';
 import type { RpcMethod } from '../../partition/routing/leader-rpc.js';
 import type { Backend } from '../backend.js';
 import { SharedTicker } from '../delivery/shared-ticker.js';
 import { ensureOffsetsTopic } from '../internal-topics.js';
+import { tasksOf } from '../tasks.js';
 
 export const CLIENT_GROUP_METHOD: RpcMethod<ClientRequest, ClientResponse> = {
   name: 'client-group',
@@ -37,13 +39,15 @@ type CallOptions = {
 };
 
 export class CoordinatorClient {
+  readonly tasks: ErrorBoundary;
   readonly #backend: Backend;
   readonly #ticker: SharedTicker;
   #isCreatingTopic = false;
 
   constructor(backend: Backend) {
     this.#backend = backend;
-    this.#ticker = new SharedTicker(backend.clock);
+    this.tasks = tasksOf(backend);
+    this.#ticker = new SharedTicker(this.tasks);
   }
 
   /** @throws LograftError INVALID_REQUEST while older nodes may be in the cluster */
@@ -82,7 +86,7 @@ export class CoordinatorClient {
       };
       this.#ticker.add(check);
       check();
-      void work.then(resolve, reject).then(() => this.#ticker.delete(check));
+      this.tasks.watch(work.then(resolve, reject).then(() => this.#ticker.delete(check)));
     });
   }
 
@@ -92,7 +96,7 @@ export class CoordinatorClient {
     if (!this.#hasFeatureLevel()) return UNAVAILABLE;
     const key = to.key ?? coordinatorOf(backend.image().topics, request.groupId);
     if (key === null) {
-      void this.#createTopic();
+      this.tasks.watch(this.#createTopic());
       return UNAVAILABLE;
     }
     const leader = () => backend.leaders().leaderOf(key.topicId, key.partition);

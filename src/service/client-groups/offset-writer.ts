@@ -72,7 +72,8 @@ export class OffsetWriter {
     this.#isScheduled = true;
     this.#clock.wake(BACKGROUND_MS, () => {
       this.#isScheduled = false;
-      for (const [groupId, group] of this.#groups) void this.#enqueue(groupId, group);
+      for (const [groupId, group] of this.#groups)
+        this.#coordinators.tasks.watch(this.#enqueue(groupId, group));
       this.#schedule();
     });
   }

@@ -11,6 +11,7 @@ import {
   type SyncCall,
 } from '../../groups/client/client-calls.js';
 import { POLL_MS } from '../../groups/client/limits.js';
+import type { ErrorBoundary } from '../../observability/error-boundary.js';
 import type { Backend } from '../backend.js';
 import { type CoordinatorClient, ignoreFailure } from './coordinator-client.js';
 import { BACKGROUND_MS, CALL_MS, REGISTER_MS } from './limits.js';
@@ -23,6 +24,7 @@ export type MembershipListener = {
 /** One Membership. */
 export type LocalMember = {
   readonly connectionId: string;
+  readonly boundary: ErrorBoundary;
   /** Null once it has begun to leave. */
   listener: MembershipListener | null;
 };
@@ -92,7 +94,7 @@ export class Registration {
     this.#sent ??= deferred();
     const { promise } = this.#sent;
     this.#poll?.abort();
-    if (!this.#isRunning) void this.#run();
+    if (!this.#isRunning) this.#source.coordinators.tasks.watch(this.#run());
     const deadlineMs = source.clock.monotonicMs() + REGISTER_MS;
     await source.coordinators.within(deadlineMs, promise).catch(ignoreFailure);
   }
@@ -150,8 +152,10 @@ export class Registration {
     this.#cursor = cursor;
     if (!hasChanged && resets.length === 0) return;
     for (const local of [...this.#members.keys()]) {
-      if (resets.length > 0) local.listener?.onReset(resets);
-      if (hasChanged) local.listener?.onMembersChanged();
+      local.boundary.run(() => {
+        if (resets.length > 0) local.listener?.onReset(resets);
+        if (hasChanged) local.listener?.onMembersChanged();
+      });
     }
   }
 }

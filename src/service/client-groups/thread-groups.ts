@@ -62,7 +62,7 @@ export class ThreadGroups {
         if (left !== null || isSameMember(member, next)) return;
         this.#checkGrowth(groupId, registration, memberBytes(next) - memberBytes(member));
         member = next;
-        void registration.set(local, member);
+        this.coordinators.tasks.watch(registration.set(local, member));
       },
       leave: (): Promise<void> => {
         local.listener = null;

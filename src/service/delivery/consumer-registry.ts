@@ -11,6 +11,7 @@ import type { ConsumerRole } from '../../control/image/subscription-image.js';
 import type { ControlResult, CountConsumersOp } from '../../control/operations.js';
 import type { Subscription } from '../../delivery/subscription.js';
 import type { Backend } from '../backend.js';
+import { tasksOf } from '../tasks.js';
 import { OUTAGE_MS_MAX } from './limits.js';
 import type { SharedTicker } from './shared-ticker.js';
 
@@ -132,7 +133,9 @@ export class ConsumerRegistry {
     if (this.#reporting.size >= REPORTS_MAX) return false;
     const target = { topic: image.topicsById.get(topicId)?.name ?? name, name, subscriptionId: id };
     const consumers = { nodeId, incarnation: broker.incarnation, reporterId, count, ...role };
-    void this.#report(entry, { kind: 'countConsumers', ...target, ...consumers });
+    tasksOf(this.#backend).watch(
+      this.#report(entry, { kind: 'countConsumers', ...target, ...consumers }),
+    );
     return false;
   }
 

@@ -25,7 +25,7 @@ export type LeaseId = {
 };
 
 /** `fenced` includes a node that has lost contact with the controller. */
-export type CloseReason = 'deleted' | 'not-authorized' | 'fenced';
+export type CloseReason = 'deleted' | 'not-authorized' | 'fenced' | 'selector-failed';
 
 export function leaseIdOf({ partition, record, attempt, generation }: Delivery): LeaseId {
   return { partition, offset: record.offset, attempt, generation };

@@ -19,6 +19,7 @@ import {
 } from '../../delivery/dispatcher-rpc.js';
 import type { Backend } from '../backend.js';
 import { ensureDeliveryTopic } from '../internal-topics.js';
+import { tasksOf } from '../tasks.js';
 import { BACKOFF_MS_MAX, FAILOVER_MS_MAX } from './limits.js';
 import type { SharedTicker } from './shared-ticker.js';
 
@@ -76,7 +77,8 @@ export class DispatcherClient {
     const finish = (response: unknown): void => {
       if (isDone) return;
       isDone = true;
-      done(response as Parameters<typeof done>[0]);
+      // The caller is the dispatcher or a peer link, which must continue.
+      tasksOf(this.#backend).run(() => done(response as Parameters<typeof done>[0]));
     };
     const attempt = (call: TargetedCall, backoffMs: number): void => {
       if (isDone) return;
@@ -110,7 +112,7 @@ export class DispatcherClient {
       key === null ? LEADER_NONE : backend.leaders().leaderOf(key.topicId, key.partition);
     const leaderId = leader();
     if (key === null || leaderId === LEADER_NONE) {
-      if (key === null) void this.#createTopic();
+      if (key === null) tasksOf(this.#backend).watch(this.#createTopic());
       done('UNAVAILABLE');
       return () => {};
     }

@@ -63,7 +63,7 @@ export class LogConsumer {
   /** Delivers nothing before {@link setPrefetch}. @throws LograftError TIMED_OUT */
   async open(start: LogStart): Promise<void> {
     this.#offset = await this.#resolve(start);
-    this.#run().catch(this.#options.onError);
+    this.#service.boundary.watch(this.#run().catch(this.#options.onError));
   }
 
   setPrefetch(prefetch: number): void {

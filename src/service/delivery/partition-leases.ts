@@ -77,7 +77,7 @@ export class PartitionLeases {
   ) {
     this.target = subscriber.target(partition);
     this.#subscriber = subscriber;
-    this.#onLost = onLost;
+    this.#onLost = onLost && subscriber.boundary.guard(onLost);
   }
 
   /** Excludes messages whose settlement has not committed yet. */
@@ -140,9 +140,9 @@ export class PartitionLeases {
       // The next lease reuses the attempt number, so a resent settlement could undo that one.
       for (const run of runs) this.#held.delete(run);
       this.#requestSync();
-      if (done !== undefined) this.#subscriber.backend.clock.soon(() => done('ok'));
+      if (done !== undefined) this.#subscriber.boundary.clock.soon(() => done('ok'));
     } else if (failure !== null) {
-      this.#subscriber.backend.clock.soon(() => done?.(failure));
+      this.#subscriber.boundary.clock.soon(() => done?.(failure));
     } else if (done === undefined || runs.length === 1) {
       for (const run of runs) this.#enqueue({ run, disposition, done });
     } else {
@@ -212,7 +212,7 @@ export class PartitionLeases {
   #schedule(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
-    this.#subscriber.backend.clock.soon(() => {
+    this.#subscriber.boundary.clock.soon(() => {
       this.#isScheduled = false;
       this.#flush();
     });
@@ -235,7 +235,8 @@ export class PartitionLeases {
     }
     if (this.#needsSync || this.#inFlight === 'sync' || this.#unsent.length > 0) return;
     if (this.#lease?.cancel === null && !this.#lease.isInterrupted) this.#sendLease(this.#lease);
-    if (this.#inFlight === null) for (const done of this.#afterIdle.splice(0)) done();
+    if (this.#inFlight !== null) return;
+    for (const done of this.#afterIdle.splice(0)) this.#subscriber.boundary.run(done);
   }
 
   #sync(): void {
@@ -268,7 +269,7 @@ export class PartitionLeases {
     this.#inFlight = 'settle';
     settleMerged(this.#subscriber.thread.call, this.target, request, (outcomes) => {
       if (outcomes === 'UNAVAILABLE' || outcomes === 'INDEFINITE') {
-        return this.#subscriber.backend.clock.soon(() => this.#sendSettlements(items, true));
+        return this.#subscriber.boundary.clock.soon(() => this.#sendSettlements(items, true));
       }
       this.#inFlight = null;
       this.#schedule();
@@ -280,7 +281,7 @@ export class PartitionLeases {
           this.#abandon([run]);
           this.#requestSync();
         }
-        done?.(result);
+        if (done !== undefined) this.#subscriber.boundary.run(() => done(result));
       });
     });
   }
@@ -329,7 +330,7 @@ export class PartitionLeases {
     const pending = this.#lease;
     this.#lease = null;
     if (this.#needsSync) this.#schedule();
-    pending?.done(result);
+    this.#subscriber.boundary.run(() => pending?.done(result));
   }
 
   /** Uses this node's clock, which may differ from the dispatcher's. Returns replaced leases. */

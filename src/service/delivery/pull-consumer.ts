@@ -1,6 +1,6 @@
 /** Takes single messages on request, without waiting. Its leases last until it closes. */
 import type { Disposition, Leased, LeaseRequest } from '../../delivery/dispatcher-calls.js';
-import { selectingOf } from './consumer-selector.js';
+import { selectingOf, selectorFailure } from './consumer-selector.js';
 import type { Delivery, DeliveryFailure, LeaseId, SettleResult } from './delivery-types.js';
 import { OUTAGE_MS_MAX } from './limits.js';
 import { NOTHING, PartitionLeases } from './partition-leases.js';
@@ -13,11 +13,13 @@ const REQUEST = { countMax: 1, bytesMax: Infinity, leaseMs: null, waitMs: 0 };
 export class PullConsumer {
   readonly #subscriber: Subscriber;
   readonly #request: Omit<LeaseRequest, 'owner'>;
+  readonly #onClosing: () => void;
   /** By partition. */
   readonly #leases = new Map<number, PartitionLeases>();
 
   constructor(subscriber: Subscriber, selector?: string) {
     this.#subscriber = subscriber;
+    this.#onClosing = subscriber.boundary.hold(() => subscriber.boundary.watch(this.close()));
     this.#request = { ...REQUEST, ...selectingOf(selector) };
   }
 
@@ -54,6 +56,7 @@ export class PullConsumer {
 
   /** Commits the earlier settlements and releases the other messages. */
   async close(): Promise<void> {
+    this.#onClosing();
     const all = [...this.#leases.values()];
     await Promise.all(all.map((leases) => new Promise<void>((done) => leases.close(done))));
   }
@@ -72,6 +75,7 @@ export class PullConsumer {
       cancelTimer();
       if (result === 'UNKNOWN_SUBSCRIPTION') throw dispatcherError(result);
       if (typeof result === 'string' || result === NOTHING) continue;
+      if (result.isSelectorFailed) throw selectorFailure();
       const [run] = result.runs;
       if (run === undefined) return null;
       const read = await subscriber.thread.bodies.readUntilError(leases.target, [run]);

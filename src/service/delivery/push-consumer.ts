@@ -26,7 +26,7 @@ import { type Selecting, selectingOf } from './consumer-selector.js';
 import { PartitionLeases } from './partition-leases.js';
 import type { PrefetchMember, SharedPrefetch } from './shared-prefetch.js';
 import type { Subscriber } from './subscriber.js';
-import { DELETED, RETURNED, unreadable } from './undelivered.js';
+import { DELETED, RETURNED, undeliverable, unreadable } from './undelivered.js';
 
 export type PushOptions = {
   /** The most unsettled messages. May be 0 or Infinity. */
@@ -71,6 +71,8 @@ export class PushConsumer {
     interrupt: () => this.#interrupt(),
     wake: () => this.#wake(),
   };
+  readonly #tick: () => void;
+  readonly #onClosing: () => void;
   #prefetch: number;
   /** Since when it has had credit without a break. */
   #readySinceMs: WallMs | null = null;
@@ -90,6 +92,8 @@ export class PushConsumer {
     this.#isolation = new Isolation(subscriber.backend);
     this.#selecting = selectingOf(options.selector);
     this.#prefetch = Math.min(options.prefetch, PREFETCH_MAX);
+    this.#tick = subscriber.boundary.guard(() => this.#check());
+    this.#onClosing = subscriber.boundary.hold(() => this.close());
     subscriber.thread.ticker.add(this.#tick);
     options.shared?.add(this.#member);
     this.#schedule();
@@ -161,7 +165,7 @@ export class PushConsumer {
           leases.leaveGroups();
           leases.flush(flushed);
         }),
-      () => this.#subscriber.backend.clock.soon(done),
+      () => this.#subscriber.boundary.clock.soon(done),
     );
   }
 
@@ -172,8 +176,9 @@ export class PushConsumer {
 
   /** Commits the earlier settlements and releases the other messages. */
   close(done?: () => void): void {
-    const { thread, backend } = this.#subscriber;
+    const { thread, boundary } = this.#subscriber;
     this.#isClosed = true;
+    this.#onClosing();
     thread.ticker.delete(this.#tick);
     this.#options.shared?.delete(this.#member);
     for (const feed of this.#feeds) feed.stopWaiting();
@@ -181,7 +186,7 @@ export class PushConsumer {
     gather<Feed, void>(
       this.#feeds,
       ({ leases }, closed) => leases.close(closed),
-      () => backend.clock.soon(() => done?.()),
+      () => boundary.clock.soon(() => done?.()),
     );
   }
 
@@ -207,7 +212,7 @@ export class PushConsumer {
   #wake(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
-    this.#subscriber.backend.clock.soon(() => {
+    this.#subscriber.boundary.clock.soon(() => {
       this.#isScheduled = false;
       this.#leaseReady();
       this.#onCaughtUp?.();
@@ -241,7 +246,10 @@ export class PushConsumer {
       this.#reserved -= countMax;
       if (this.#credit() <= 0) this.#readySinceMs = null;
       this.#schedule();
-      if (typeof result !== 'string') return void this.#deliver(feed, result).then(onCaughtUp);
+      if (typeof result !== 'string') {
+        if (result.isSelectorFailed) this.#fail('selector-failed');
+        return this.#subscriber.boundary.watch(this.#deliver(feed, result).finally(onCaughtUp));
+      }
       if (result === 'UNKNOWN_SUBSCRIPTION') this.#fail('deleted');
       else if (result === 'NOT_AUTHORIZED') this.#fail('not-authorized');
       else this.#awaitMessages(feed, false);
@@ -291,10 +299,34 @@ export class PushConsumer {
       }
       if (deliveries.length === 0) continue;
       this.#subscriber.sent(read.bytes, deliveries.length);
-      this.#options.onMessages(deliveries);
+      this.#handOver(leases, deliveries);
     }
     feed.undelivered = [];
     this.#awaitMessages(feed, hasMore);
+  }
+
+  /**
+   * A message that makes the front end throw uses up an attempt. Repeats are passed on one by one,
+   * which singles it out: it then waits, and the others continue without losing their attempts.
+   */
+  #handOver(leases: PartitionLeases, deliveries: readonly Delivery[]): void {
+    const hasRepeats = deliveries.some(({ attempt }) => attempt > 1);
+    const batches = hasRepeats ? deliveries.map((delivery) => [delivery]) : [deliveries];
+    for (const [index, batch] of batches.entries()) {
+      try {
+        this.#options.onMessages(batch);
+      } catch (error) {
+        for (const { record, attempt } of batch) {
+          leases.settle(record.offset, 1, undeliverable(batch.length === 1 ? attempt : null));
+        }
+        for (const { record } of batches.slice(index + 1).flat()) {
+          leases.settle(record.offset, 1, RETURNED);
+        }
+        this.setPrefetch(0);
+        this.#returnUndelivered();
+        throw error;
+      }
+    }
   }
 
   #returnUndelivered(): void {
@@ -320,11 +352,15 @@ export class PushConsumer {
     this.#schedule();
     if (hasMore || this.#waitsInRequest) return void this.#ready.push(feed);
     if (feed.leases.hasGroups || this.#selecting.selector !== undefined) return this.#probe(feed);
-    feed.stopWaiting = this.#subscriber.thread.availability.wait(feed.leases.target, () => {
-      this.#ready.push(feed);
-      // At once, so that the lease request precedes the poll for the next consumer.
-      this.#leaseReady();
-    });
+    const { thread, boundary } = this.#subscriber;
+    feed.stopWaiting = thread.availability.wait(
+      feed.leases.target,
+      boundary.guard(() => {
+        this.#ready.push(feed);
+        // At once, so that the lease request precedes the poll for the next consumer.
+        this.#leaseReady();
+      }),
+    );
   }
 
   /** The thread's shared poll only sees what every consumer can lease. */
@@ -337,13 +373,13 @@ export class PushConsumer {
     });
   }
 
-  readonly #tick = (): void => {
+  #check(): void {
     this.#checkImage();
     if (this.#isThrottled) this.#schedule();
     // They could time out during the pause, which counts as an attempt.
     if (this.#isPaused && this.#options.leaseMs !== null) this.#returnUndelivered();
     if (this.#isolation.hasLasted(this.#wasUnfenced)) this.#fail('fenced');
-  };
+  }
 
   #checkImage(): void {
     const subscriber = this.#subscriber;

@@ -10,6 +10,7 @@ import type {
   Leased,
   SubscriptionPartition,
 } from '../../delivery/dispatcher-calls.js';
+import { selectorFailure } from './consumer-selector.js';
 import { type Delivery, leaseIdOf } from './delivery-types.js';
 import { splitRuns } from './lease-runs.js';
 import { LEASE_COUNT_MAX, POLL_MS_MAX } from './limits.js';
@@ -80,7 +81,7 @@ export class Receive {
     stopWatching();
     this.#cancelDeadline();
     if (this.#isCancelled) {
-      for (const owner of this.#owners) void this.#release(owner);
+      for (const owner of this.#owners) this.#subscriber.boundary.watch(this.#release(owner));
       subscriber.requireAccess();
       return [];
     }
@@ -172,6 +173,7 @@ export class Receive {
     });
     if (result === 'INDEFINITE') await this.#undo(owner);
     else if (typeof result === 'string') this.#error = dispatcherError(result);
+    else if (result.isSelectorFailed) this.#error = selectorFailure();
     else if (result.runs.length === 0) return true;
     else await this.#read(owner, result);
     return false;
@@ -213,7 +215,7 @@ export class Receive {
   #undo(owner: Owner): Promise<unknown> {
     return new Promise((resolve) => {
       this.#cancelLease = () => resolve(null);
-      void this.#release(owner).then(resolve);
+      this.#subscriber.boundary.watch(this.#release(owner).then(resolve));
       if (this.#mustStop) resolve(null);
     });
   }

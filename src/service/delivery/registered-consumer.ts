@@ -14,19 +14,23 @@ export class RegisteredConsumer {
   readonly #subscriber: Subscriber;
   readonly #role: ConsumerRole | undefined;
   readonly #push: PushConsumer;
+  readonly #update: () => void;
+  readonly #onClosing: () => void;
   #attachment: Attachment;
   #prefetch = 0;
   #appliedPrefetch = 0;
 
   /** Delivers nothing before {@link setPrefetch}. */
   constructor(subscriber: Subscriber, options: Omit<PushOptions, 'prefetch'>, role?: ConsumerRole) {
-    const { thread, subscription } = subscriber;
+    const { thread, subscription, boundary } = subscriber;
     this.#subscriber = subscriber;
     this.#role = role;
     this.#push = new PushConsumer(subscriber, { ...options, prefetch: 0 });
     this.settle = this.#push.settle.bind(this.#push);
     this.leasesOf = this.#push.leasesOf.bind(this.#push);
     this.#attachment = thread.consumers.attach(subscription, role);
+    this.#update = boundary.guard(() => this.#applyStanding());
+    this.#onClosing = boundary.hold(() => boundary.watch(this.close()));
     if (role?.rank !== undefined) thread.ticker.add(this.#update);
   }
 
@@ -61,12 +65,13 @@ export class RegisteredConsumer {
 
   /** Releases its messages first, so that the next active consumer gets them in order. */
   async close(): Promise<void> {
+    this.#onClosing();
     this.#subscriber.thread.ticker.delete(this.#update);
     await new Promise<void>((done) => this.#push.close(done));
     await this.#attachment.detach();
   }
 
-  readonly #update = (): void => {
+  #applyStanding(): void {
     const standing = this.#standing();
     const prefetch = standing === 'active' ? this.#prefetch : 0;
     if (prefetch !== this.#appliedPrefetch) this.#push.setPrefetch(prefetch);
@@ -76,8 +81,8 @@ export class RegisteredConsumer {
     this.#push.leaveGroups();
     const previous = this.#attachment;
     this.#attachment = thread.consumers.attach(subscription, this.#role);
-    void previous.detach();
-  };
+    this.#subscriber.boundary.watch(previous.detach());
+  }
 
   #standing(): 'active' | 'waiting' | 'outranked' {
     const rank = this.#role?.rank;

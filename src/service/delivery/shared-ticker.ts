@@ -1,15 +1,15 @@
 /** One timer for the periodic checks of all consumers of a thread. It stops when there are none. */
-import type { TimerClock } from '../../base/clock.js';
+import type { ErrorBoundary } from '../../observability/error-boundary.js';
 
 const INTERVAL_MS = 100;
 
 export class SharedTicker {
-  readonly #clock: TimerClock;
+  readonly #tasks: ErrorBoundary;
   readonly #listeners = new Set<() => void>();
   #isArmed = false;
 
-  constructor(clock: TimerClock) {
-    this.#clock = clock;
+  constructor(tasks: ErrorBoundary) {
+    this.#tasks = tasks;
   }
 
   /** No effect if the listener has already been added. */
@@ -25,8 +25,8 @@ export class SharedTicker {
   #arm(): void {
     this.#isArmed = this.#listeners.size > 0;
     if (!this.#isArmed) return;
-    this.#clock.wake(INTERVAL_MS, () => {
-      for (const listener of this.#listeners) listener();
+    this.#tasks.clock.wake(INTERVAL_MS, () => {
+      for (const listener of this.#listeners) this.#tasks.run(listener);
       this.#arm();
     });
   }

@@ -8,6 +8,7 @@ import { subscriptionById } from '../../control/image/subscriptions.js';
 import type { OwnerProcess, SubscriptionPartition } from '../../delivery/dispatcher-calls.js';
 import type { Subscription } from '../../delivery/subscription.js';
 import type { TraceConsumer } from '../../base/trace-types.js';
+import type { ErrorBoundary } from '../../observability/error-boundary.js';
 import { type Access, AccessDenied } from '../access/access.js';
 import { requireSubscription } from '../access/subscription-rules.js';
 import type { Backend } from '../backend.js';
@@ -21,6 +22,7 @@ const NAME_CHARS_MAX = 128;
 
 export type SessionService = {
   readonly session: Session;
+  readonly boundary: ErrorBoundary;
   readonly access: Access;
   readonly quota: SessionQuota;
   sent(topicId: TopicId, bytes: number, records: number): void;
@@ -28,6 +30,7 @@ export type SessionService = {
 
 export class Subscriber {
   readonly backend: Backend;
+  readonly boundary: ErrorBoundary;
   readonly thread: ThreadDelivery;
   readonly subscription: Subscription;
   readonly quota: SessionQuota;
@@ -49,6 +52,7 @@ export class Subscriber {
       name: (name ?? connection.clientName).slice(0, NAME_CHARS_MAX) || null,
     };
     this.backend = backend;
+    this.boundary = service.boundary;
     this.thread = deliveryOf(backend);
     this.subscription = subscription;
     this.quota = service.quota;

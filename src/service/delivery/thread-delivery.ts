@@ -9,6 +9,7 @@ import type {
 } from '../../delivery/dispatcher-calls.js';
 import type { Backend } from '../backend.js';
 import { perThread } from '../per-thread.js';
+import { tasksOf } from '../tasks.js';
 import { Availability } from './availability.js';
 import { BodyReader } from './body-reader.js';
 import { ConsumerRegistry } from './consumer-registry.js';
@@ -27,7 +28,7 @@ export class ThreadDelivery {
 
   constructor(backend: Backend) {
     this.random = new Prng(backend.nodeId);
-    this.ticker = new SharedTicker(backend.clock);
+    this.ticker = new SharedTicker(tasksOf(backend));
     this.call = new DispatcherClient(backend, this.ticker).call;
     this.consumers = new ConsumerRegistry(backend, this.ticker);
     this.bodies = new BodyReader(backend);

@@ -8,7 +8,7 @@ import { LEASE_BYTES_MAX } from '../delivery/limits.js';
 import { deliveryOf } from '../delivery/thread-delivery.js';
 import { ask } from '../queues/dispatchers.js';
 import type { ClientSession } from './client-session.js';
-import { asDestinationError } from './destination-error.js';
+import { asDestinationError, selectorFailed } from './destination-error.js';
 import type { Feed } from './lease-source.js';
 import { isExpired } from './record-mapping.js';
 import type { RecordSelector } from './record-selector.js';
@@ -38,7 +38,9 @@ export class BrowseSource implements Source {
     this.#session = session;
     this.#sink = sink;
     this.#selector = selector;
-    this.#browse(feeds).catch((error: unknown) => sink.onClosed(asDestinationError(error)));
+    sink.boundary.watch(
+      this.#browse(feeds).catch((error: unknown) => sink.onClosed(asDestinationError(error))),
+    );
   }
 
   setLimit(limit: number): void {
@@ -129,9 +131,14 @@ export class BrowseSource implements Source {
   async #select(items: Item[]): Promise<Item[]> {
     if (this.#selector === null) return items;
     const selected: Item[] = [];
-    for (const item of items) {
+    try {
+for (const item of items) {
       if (await this.#selector(item.record, () => this.#isClosed)) selected.push(item);
     }
+} catch (error) {
+this.#sink.boundary.report('consumer', error);
+throw selectorFailed();
+}
     return selected;
   }
 

@@ -5,6 +5,7 @@
 import { LograftError } from '../../base/errors.js';
 import { randomUuid } from '../../base/uuid.js';
 import { DEFAULT_VHOST } from '../../control/image/topology/topology-types.js';
+import type { ErrorBoundary } from '../../observability/error-boundary.js';
 import type { AtomicSend } from '../atomic/atomic-types.js';
 import { digestOf } from '../digest.js';
 import { waitAtMost } from '../wait-at-most.js';
@@ -43,6 +44,7 @@ export type ClientOptions = {
 };
 
 export class DestinationClient {
+  readonly boundary: ErrorBoundary;
   readonly #session: ClientSession;
   readonly #names: OwnedNames;
   readonly #sender: Sender;
@@ -60,15 +62,17 @@ export class DestinationClient {
   #closed: Promise<void> | null = null;
 
   constructor(session: ClientSession, options: ClientOptions) {
+    this.boundary = session.service.boundary;
     this.#session = session;
     this.#names = new OwnedNames(session, options.connectionKey, (error) => {
-      if (this.#closed === null) options.onEvicted(error);
+      if (this.#closed === null) this.boundary.run(() => options.onEvicted(error));
     });
     this.#senderId = digestOf(this.#names.holder);
     this.#sender = new Sender(session, () => this.#senderId);
     this.#transactions = { session, sender: this.#sender, open: new Set(), bytes: 0 };
     this.#consumerHost = {
       backend: session.backend,
+      boundary: this.boundary,
       settlements: new InFlight(),
       nextSequence: () => ++this.#lastSequence,
       onPoisoned: () => this.#checkDeadLetterQueue(),
@@ -204,7 +208,7 @@ export class DestinationClient {
    * any message that names the destination. Returns the function that cancels it.
    */
   watchTemporaries(listener: TemporaryListener): () => void {
-    const stop = temporaryFeedOf(this.#session.backend).listen((...change) => listener(...change));
+    const stop = temporaryFeedOf(this.#session.backend).listen(this.boundary.guard(listener));
     this.#watches.add(stop);
     return () => {
       this.#watches.delete(stop);
@@ -258,6 +262,7 @@ export class DestinationClient {
       .finally(() => {
         this.#deadLetterCheck = null;
       });
+    this.boundary.watch(this.#deadLetterCheck);
   }
 }
 

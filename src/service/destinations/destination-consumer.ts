@@ -7,6 +7,7 @@
  */
 import type { CancelTimer } from '../../base/clock.js';
 import type { Disposition } from '../../delivery/dispatcher-calls.js';
+import type { ErrorBoundary } from '../../observability/error-boundary.js';
 import type { Backend } from '../backend.js';
 import { PREFETCH_MAX } from '../delivery/limits.js';
 import { RETURNED } from '../delivery/undelivered.js';
@@ -28,6 +29,7 @@ const CATCH_UP_MS_MAX = 5_000;
 
 export type ConsumerHost = {
   readonly backend: Backend;
+  readonly boundary: ErrorBoundary;
   readonly settlements: InFlight;
   nextSequence(): number;
   onPoisoned(): void;
@@ -58,10 +60,11 @@ export class DestinationConsumer implements Consumer {
   async open(openSource: (sink: Sink) => Promise<Source>): Promise<void> {
     const { isCongested = () => false, onEnd } = this.#options;
     this.#source = await openSource({
+      boundary: this.#host.boundary,
       isCongested,
       onItems: (items) => this.#deliver(items),
       onEnd: () => onEnd?.call(this.#options),
-      onClosed: (error) => this.#fail(error),
+      onClosed: this.#host.boundary.guard((error) => this.#fail(error)),
     });
     if (this.#failure === null) return;
     await this.close();
@@ -82,7 +85,7 @@ export class DestinationConsumer implements Consumer {
 
   pull(timeoutMs: number, onTimeout: () => void): void {
     if (this.#closed !== null || this.#source === null) return;
-    const { clock } = this.#host.backend;
+    const { clock } = this.#host.boundary;
     const pull = { cancelTimer: (): void => {} };
     const expire = (): void => {
       if (this.#pull !== pull) return;
@@ -96,11 +99,13 @@ export class DestinationConsumer implements Consumer {
     if (timeoutMs > PULL_MS_MAX) return;
     // Even a short timeout must not miss a message that is already there.
     const dueAtMs = clock.monotonicMs() + timeoutMs;
-    void waitAtMost(clock, this.#source.catchUp(), CATCH_UP_MS_MAX).then(() => {
-      const leftMs = dueAtMs - clock.monotonicMs();
-      if (leftMs <= 0 || this.#pull !== pull) expire();
-      else pull.cancelTimer = clock.after(leftMs, expire);
-    });
+    this.#host.boundary.watch(
+      waitAtMost(clock, this.#source.catchUp(), CATCH_UP_MS_MAX).then(() => {
+        const leftMs = dueAtMs - clock.monotonicMs();
+        if (leftMs <= 0 || this.#pull !== pull) expire();
+        else pull.cancelTimer = clock.after(leftMs, expire);
+      }),
+    );
   }
 
   pause(): void {
@@ -143,7 +148,7 @@ export class DestinationConsumer implements Consumer {
     this.#transactedCount -= ends.length;
     if (this.#closed !== null) {
       for (const entry of restored) this.#dispose(entry, RELEASE);
-      if (this.#transactedCount === 0) void this.#source?.close();
+      if (this.#transactedCount === 0) this.#host.boundary.watch(this.#source?.close());
       return;
     }
     if (restored.length > 0) {
@@ -190,7 +195,7 @@ export class DestinationConsumer implements Consumer {
     if (this.#closed !== null) return;
     this.#failure = error;
     if (this.#source === null) return;
-    void this.close();
+    this.#host.boundary.watch(this.close());
     this.#options.onClosed(error);
   }
 

@@ -1,5 +1,6 @@
 /** The only error of `service.destinations`. Each reason stands for one JMS exception. */
 import { LograftError } from '../../base/errors.js';
+import { SELECTOR_FAILED_TEXT } from '../delivery/consumer-selector.js';
 
 export type DestinationReason =
   /** JMSSecurityException */
@@ -33,6 +34,10 @@ export class DestinationError extends Error {
 
 export function cutOff(): DestinationError {
   return new DestinationError('unavailable', 'this node has lost contact with the cluster');
+}
+
+export function selectorFailed(): DestinationError {
+  return new DestinationError('invalid-selector', SELECTOR_FAILED_TEXT);
 }
 
 /** Translates the errors of the other services. Anything else is a bug, and is thrown again. */

@@ -11,7 +11,7 @@ import type { RegisteredConsumer } from '../delivery/registered-consumer.js';
 import { SharedPrefetch } from '../delivery/shared-prefetch.js';
 import { DELETED } from '../delivery/undelivered.js';
 import { type Destination, describe, invalid } from './destination.js';
-import { cutOff, DestinationError } from './destination-error.js';
+import { cutOff, DestinationError, selectorFailed } from './destination-error.js';
 import { watchMetadata } from './metadata-watch.js';
 import { EXPIRED_CAUSE, isExpired } from './record-mapping.js';
 import type { Held, Item, Sink, Source } from './source.js';
@@ -55,7 +55,10 @@ export class LeaseSource implements Source {
     this.#sink = sink;
     this.#priority = priority;
     this.#shared.setLimit(0);
-    this.#stopWatching = watchMetadata(backend, () => this.#onMetadata());
+    this.#stopWatching = watchMetadata(
+      backend,
+      sink.boundary.guard(() => this.#onMetadata()),
+    );
   }
 
   /** `discover` runs now and after each change of the metadata. Closes itself if it fails. */
@@ -67,7 +70,7 @@ export class LeaseSource implements Source {
       await Promise.all(members.map(registered));
       return this;
     } catch (error) {
-      void this.close();
+      this.#sink.boundary.watch(this.close());
       throw error;
     }
   }
@@ -132,9 +135,11 @@ export class LeaseSource implements Source {
   #onMetadata(): void {
     for (const feed of this.#discover?.() ?? []) {
       const member = this.#add(feed, true);
-      void member?.consumer.registered.then((result) => {
-        if (result === 'in-use') this.#remove(member);
-      });
+      this.#sink.boundary.watch(
+        member?.consumer.registered.then((result) => {
+          if (result === 'in-use') this.#remove(member);
+        }),
+      );
     }
     const image = this.#backend.image();
     for (const member of this.#members.values()) {
@@ -168,19 +173,21 @@ export class LeaseSource implements Source {
   }
 
   #end(member: Member, reason: CloseReason): void {
-    if (member.isOptional && reason !== 'fenced') this.#remove(member);
+    if (member.isOptional && (reason === 'deleted' || reason === 'not-authorized'))
+      this.#remove(member);
     else this.#sink.onClosed(closeError(member.feed.destination, reason));
   }
 
   #remove({ feed, consumer }: Member): void {
     this.#members.delete(feed.subscription.id);
-    void consumer.close();
+    this.#sink.boundary.watch(consumer.close());
   }
 }
 
 function closeError(destination: Destination, reason: CloseReason): DestinationError {
   if (reason === 'deleted') return invalid(destination, 'it has been deleted');
   if (reason === 'fenced') return cutOff();
+  if (reason === 'selector-failed') return selectorFailed();
   const message = `the permission to read ${describe(destination)} has been revoked`;
   return new DestinationError('security', message);
 }

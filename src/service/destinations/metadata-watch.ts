@@ -1,5 +1,6 @@
 /** Tells a thread's listeners when its image has changed. It waits only while there are any. */
 import type { Backend } from '../backend.js';
+import { tasksOf } from '../tasks.js';
 
 const WAIT_MS_MAX = 1_000;
 
@@ -34,7 +35,7 @@ function start(backend: Backend): Set<() => void> {
     backend.afterMetadataChange(WAIT_MS_MAX, check);
     if (seen === backend.image()) return;
     seen = backend.image();
-    for (const listener of listeners) listener();
+    for (const listener of listeners) tasksOf(backend).run(listener);
   };
   threads.set(backend, listeners);
   backend.afterMetadataChange(WAIT_MS_MAX, check);

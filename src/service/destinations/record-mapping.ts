@@ -21,7 +21,11 @@ import {
   TTL_HEADER,
   ATTRIBUTE_BYTES_MAX,
 } from '../../delivery/attributes.js';
-import { nameOfKey, PUBSUB_TOPIC } from '../../delivery/filter/topic-patterns.js';
+import {
+  nameOfKey,
+  PUBSUB_TOPIC,
+  SPARE_PUBSUB_TOPIC,
+} from '../../delivery/filter/topic-patterns.js';
 import {
   JMS_CORRELATION_ID_HEADER,
   JMS_DELIVERY_MODE_HEADER,
@@ -184,7 +188,7 @@ export function messageOf(record: LogRecord, from: Provenance): ReceivedMessage 
   const tag = text(TAG_HEADER);
   if (tag !== null) properties.set(TAG_HEADER, { type: 'string', value: tag });
   const deadLetter = fields.has(MOVED_HEADER) ? readDeadLetter(headers) : null;
-  if (record.key !== null && !from.isTopic && deadLetter?.origin.topic !== PUBSUB_TOPIC) {
+  if (record.key !== null && !from.isTopic && !isSharedLog(deadLetter?.origin.topic)) {
     properties.set(KEY_PROPERTY, propertyOf(record.key, types?.get(KEY_PROPERTY)));
   }
   const { priority, timestamp, expiration } = readJmsNumbers(record);
@@ -242,10 +246,14 @@ function ttlOf({ expiresAtMs, timestampMs }: Message, { nowMs, dueAtMs }: Envelo
   return Math.max(0, Math.min(Math.ceil(expiresAtMs - fromMs), DURATION_MS_MAX));
 }
 
+function isSharedLog(topic: string | undefined): boolean {
+  return topic === PUBSUB_TOPIC || topic === SPARE_PUBSUB_TOPIC;
+}
+
 function originOf({ key, headers }: LogRecord, topic: string): Destination {
   const stated = headerText(headers, JMS_DESTINATION_HEADER);
   if (stated !== null) return parseDestination(stated, 'queue');
-  return topic === PUBSUB_TOPIC ? topicOf(nameOfKey(key)) : { kind: 'queue', name: topic };
+  return isSharedLog(topic) ? topicOf(nameOfKey(key)) : { kind: 'queue', name: topic };
 }
 
 /** A content type decides. Without one, UTF-8 without control characters is text. */

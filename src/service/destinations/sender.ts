@@ -7,7 +7,6 @@ import type { PartitionKey } from '../../base/partition-key.js';
 import type { WallMs } from '../../base/units.js';
 import type { Queue } from '../../control/image/topology/topology-types.js';
 import { GROUP_HEADER, lastHeader } from '../../delivery/attributes.js';
-import { PUBSUB_TOPIC } from '../../delivery/filter/topic-patterns.js';
 import { partitionOfKey } from '../../records/partitioner.js';
 import type { AtomicSend } from '../atomic/atomic-types.js';
 import { AuthorizedSend } from '../atomic/authorized-send.js';
@@ -137,17 +136,20 @@ export class Sender {
 
   /** Calls `done` once, with the first error, and never before it returns. */
   send(plan: () => readonly Copy[], done: SendDone): void {
-    const { clock } = this.#session.backend;
+    const { clock, boundary } = this.#session.service;
     const end = this.inFlight.start();
+    const finish = (error: DestinationError | null): void => {
+      boundary.run(() => done(error));
+      end();
+    };
     let copies: readonly Copy[];
     try {
       copies = plan();
     } catch (error) {
+      // A bug is thrown again, and must not leave the connection's close waiting.
+      if (!(error instanceof DestinationError || error instanceof LograftError)) end();
       const refusal = asDestinationError(error);
-      return clock.soon(() => {
-        done(refusal);
-        end();
-      });
+      return clock.soon(() => finish(refusal));
     }
     let left = copies.length;
     let failure: DestinationError | null = null;
@@ -156,9 +158,7 @@ export class Sender {
       this.#enqueue(copy, (error) => {
         failure ??= error;
         this.#release(copy.bytes);
-        if (--left > 0) return;
-        done(failure);
-        end();
+        if (--left === 0) finish(failure);
       });
     }
   }
@@ -226,7 +226,8 @@ export class Sender {
 
   #enqueue(copy: Copy, done: SendDone): void {
     if (this.#waiting.length === 0 && this.#exists(copy.destination)) this.#write(copy, done);
-    else if (this.#waiting.push({ copy, done }) === 1) void this.#createAndWrite();
+    else if (this.#waiting.push({ copy, done }) === 1)
+      this.#session.service.boundary.watch(this.#createAndWrite());
   }
 
   async #createAndWrite(): Promise<void> {
@@ -269,7 +270,7 @@ export class Sender {
     }
     const record = { key: name, value, headers };
     this.#session.node.scheduled
-      .publish({ topic: PUBSUB_TOPIC, partition: 0, record, dueAtMs })
+      .publish({ topic: this.#session.node.pubsub.logName, partition: 0, record, dueAtMs })
       .then(() => done(null), finish);
   }
 

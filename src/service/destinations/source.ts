@@ -1,6 +1,7 @@
 /** Where a consumer gets its messages: leases from queues, the topic log, or a browser's pages. */
 import type { PartitionKey } from '../../base/partition-key.js';
 import type { Disposition } from '../../delivery/dispatcher-calls.js';
+import type { ErrorBoundary } from '../../observability/error-boundary.js';
 import type { LogRecord } from '../../records/records.js';
 import type { LeaseId } from '../delivery/delivery-types.js';
 import type { RegisteredConsumer } from '../delivery/registered-consumer.js';
@@ -21,6 +22,7 @@ export type Item = PartitionKey & {
 
 /** A source never calls it inside a call to the source. */
 export type Sink = {
+  readonly boundary: ErrorBoundary;
   /** True pauses the source. */
   isCongested(): boolean;
   onItems(items: readonly Item[]): void;

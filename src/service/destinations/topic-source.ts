@@ -13,7 +13,7 @@ import type { PubSub } from '../pubsub/pubsub.js';
 import type { TopicMessage } from '../pubsub/pubsub-types.js';
 import type { TopicSubscriber } from '../pubsub/topic-subscriber.js';
 import type { Destination } from './destination.js';
-import { cutOff, DestinationError } from './destination-error.js';
+import { cutOff, DestinationError, selectorFailed } from './destination-error.js';
 import type { Held, Sink, Source } from './source.js';
 
 const CATCH_UP_CHECK_MS = 5;
@@ -53,7 +53,7 @@ export class TopicSource implements Source {
     const { topicId } = await pubsub.open();
     const source = new TopicSource(backend, pubsub, topicId, sink, interest);
     await source.#subscriber.subscribe(interest.patterns).catch((error: unknown) => {
-      void source.close();
+      sink.boundary.watch(source.close());
       throw error;
     });
     return source;
@@ -143,16 +143,20 @@ export class TopicSource implements Source {
   }
 
   #offer(record: TopicMessage): void {
-    const isWanted = this.#interest.isWanted(record, this.#isCancelled);
+    let isWanted: boolean | Promise<boolean>;
+try {
+isWanted = this.#interest.isWanted(record, this.#isCancelled);
+} catch (error) {
+return this.#onSelectorError(error);
+}
     if (isWanted === true) this.#deliver(record);
-    else if (isWanted !== false) void this.#awaitSelector(record, isWanted);
+    else if (isWanted !== false) this.#sink.boundary.watch(this.#awaitSelector(record, isWanted));
   }
 
   async #awaitSelector(record: TopicMessage, verdict: Promise<boolean>): Promise<void> {
     this.#isSelecting = true;
     this.#update();
-    try {
-      const isWanted = await verdict;
+    const isWanted = await verdict.catch((error) => this.#onSelectorError(error));
       // A pull that has timed out meanwhile must not get the record.
       while (isWanted && !this.#hasCredit && !this.#isClosed) {
         await new Promise<void>((resolve) => {
@@ -162,10 +166,11 @@ export class TopicSource implements Source {
       this.#isSelecting = false;
       if (isWanted && !this.#isClosed) this.#deliver(record);
       else this.#update();
-    } catch (error) {
-      this.#backend.reportError('consumer', error, {});
-      this.#sink.onClosed(new DestinationError('illegal-state', 'the consumer has failed'));
     }
+
+  #onSelectorError(error: unknown): void {
+    this.#sink.boundary.report('consumer', error);
+    this.#sink.onClosed(selectorFailed());
   }
 
   #deliver(record: TopicMessage): void {

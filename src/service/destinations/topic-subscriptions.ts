@@ -9,7 +9,7 @@ import { findSubscription } from '../../control/image/subscriptions.js';
 import { SUBSCRIPTION_NAME_LENGTH_MAX } from '../../control/limits.js';
 import { DEAD_LETTER_CONFIGS, DEAD_LETTER_QUEUE } from '../../delivery/activemq-queues.js';
 import { filterConfigs } from '../../delivery/filter/record-filter.js';
-import { nameOfKey, PUBSUB_TOPIC } from '../../delivery/filter/topic-patterns.js';
+import { nameOfKey } from '../../delivery/filter/topic-patterns.js';
 import type { Subscription } from '../../delivery/subscription.js';
 import type { Permission } from '../access/subscription-rules.js';
 import { digestOf } from '../digest.js';
@@ -60,7 +60,7 @@ export async function subscribe(session: ClientSession, wanted: TopicSubscriptio
   }
   const { queues, delivery } = pubsub.onLog(keyPatterns, grantsFor(name));
   const { subscription } = await queues.subscribe({
-    topic: PUBSUB_TOPIC,
+    topic: pubsub.logName,
     name,
     start: 'latest',
     configs: { ...DEAD_LETTER_CONFIGS, ...filters },
@@ -88,7 +88,7 @@ export async function unsubscribe(session: ClientSession, name: string): Promise
   if (consumerOf(session, subscription) !== undefined) {
     throw new DestinationError('illegal-state', `the subscription '${name}' is in use`);
   }
-  await pubsub.onLog([], grantsFor(name)).queues.unsubscribe({ topic: PUBSUB_TOPIC, name });
+  await pubsub.onLog([], grantsFor(name)).queues.unsubscribe({ topic: pubsub.logName, name });
   return true;
 }
 
@@ -117,12 +117,12 @@ function grantsFor(name: string): Permission[] {
   ];
 }
 
-function find({ backend }: ClientSession, name: string): Subscription | undefined {
+function find({ backend, service }: ClientSession, name: string): Subscription | undefined {
   if (!backend.isCurrent()) {
     throw new DestinationError('unavailable', 'this node is still loading the metadata');
   }
   const image = backend.image();
-  return findSubscription(image, image.topics.get(PUBSUB_TOPIC)?.topicId ?? '', name);
+  return findSubscription(image, image.topics.get(service.pubsub.logName)?.topicId ?? '', name);
 }
 
 function consumerOf({ backend }: ClientSession, { id }: Subscription) {

@@ -11,6 +11,7 @@ import type {
   Qos,
   StoredSubscription,
 } from '../../delivery/mqtt/session-calls.js';
+import type { ErrorBoundary } from '../../observability/error-boundary.js';
 import type { RecordHeader } from '../../records/record-writer.js';
 import type { Access } from '../access/access.js';
 import type { PubSub } from '../pubsub/pubsub.js';
@@ -31,6 +32,7 @@ import type {
 import { planSubscriptions, startsOf } from './subscription-plan.js';
 
 export type SessionService = {
+  readonly boundary: ErrorBoundary;
   readonly access: Access;
   readonly pubsub: PubSub;
   readonly atomic: { release(id: string): Promise<unknown> };
@@ -57,6 +59,7 @@ export class MqttSession implements SenderSession {
   readonly #sender: SessionSender;
   /** Starts the ids of this connection's QoS 2 messages. */
   readonly #idPrefix: string;
+  readonly #onClosing: () => void;
   #lastSerial = 0;
   /** The last change of the subscriptions, which the next one waits for. */
   #changing: Promise<unknown> | null = null;
@@ -82,11 +85,16 @@ export class MqttSession implements SenderSession {
     const ref = { clientId, sessionEpoch: state.sessionEpoch };
     this.#link = new SessionLink(owner, ref, expiryMs, this);
     owner.hold(this.#link);
+    this.#onClosing = service.boundary.hold(() => this.end('unavailable'));
     this.#addSubscriptions(state.subscriptions, logEnd);
   }
 
   get pubsub(): PubSub {
     return this.#service.pubsub;
+  }
+
+  get boundary(): ErrorBoundary {
+    return this.#service.boundary;
   }
 
   get position(): Offset {
@@ -212,6 +220,7 @@ export class MqttSession implements SenderSession {
     if (!this.#link.isPersistent && !this.#link.isClosed) {
       for (const id of this.window.inboundIds()) this.#forget(id);
     }
+    this.#onClosing();
     this.#sender.close();
     return this.#link.close({ hasWill, expiryMs: expiryMs && clampInterval(expiryMs) });
   }
@@ -220,13 +229,13 @@ export class MqttSession implements SenderSession {
   end(reason: EndReason): void {
     if (this.#link.isClosed) return;
     this.#endReason = reason;
-    void this.close({ hasWill: true });
-    if (this.#isStarted) this.listener.onEnded(reason);
+    this.#service.boundary.watch(this.close({ hasWill: true }));
+    if (this.#isStarted) this.boundary.run(() => this.listener.onEnded(reason));
   }
 
   save(then: () => void): void {
     this.#link.save((error) => {
-      if (error === null) then();
+      if (error === null) this.boundary.run(then);
     });
   }
 
@@ -245,10 +254,12 @@ export class MqttSession implements SenderSession {
   }
 
   #forget(id: string): void {
-    this.#service.atomic.release(id).catch((error) => {
-      // An outcome that stays is evicted in the end.
-      if (!(error instanceof LograftError)) throw error;
-    });
+    this.#service.boundary.watch(
+      this.#service.atomic.release(id).catch((error) => {
+        // An outcome that stays is evicted in the end.
+        if (!(error instanceof LograftError)) throw error;
+      }),
+    );
   }
 
   #addSubscriptions(subscriptions: readonly StoredSubscription[], end: LogEnd): void {

@@ -56,16 +56,16 @@ export class MqttSessions {
       };
       const send = (isForced: boolean): void =>
         owner.add(clientId, { build: () => ({ ...call, isForced }), done, onTimeout });
-      const done = (state: SessionResult): void => {
+      const done = client.boundary.guard((state: SessionResult): void => {
         if (state.kind === 'held' && !isLate) {
           const { ownerId, sessionEpoch } = state;
           return owner.requestTakeover(ownerId, { clientId, sessionEpoch }, () => send(true));
         }
         if (state.kind !== 'connected') return reject(errorOf(state));
         const session = new MqttSession(owner, client, { ...opened, state });
-        if (isLate) void session.close({ hasWill: false });
+        if (isLate) client.boundary.watch(session.close({ hasWill: false }));
         else resolve(session);
-      };
+      });
       send(false);
     });
   }

@@ -23,6 +23,7 @@ import { CoordinatorQueue, type QueuedCall } from '../coordinator-queue.js';
 import { ownProcess } from '../delivery/own-process.js';
 import { ensureCoordinatorTopic } from '../internal-topics.js';
 import { perThread } from '../per-thread.js';
+import { tasksOf } from '../tasks.js';
 import { EarlierWills } from './earlier-wills.js';
 import type { EndReason } from './session-types.js';
 
@@ -186,11 +187,13 @@ export class SessionOwner {
           return;
         }
         const epochs = new Set(result.epochs);
-        for (const [epoch, session] of held) if (!epochs.has(epoch)) void session.end('lost');
+        for (const [epoch, session] of held)
+          if (!epochs.has(epoch)) tasksOf(this.#backend).watch(session.end('lost'));
       },
       onTimeout: () => {
         coordinator.isVerifying = false;
-        for (const session of held.values()) void session.end('unavailable');
+        for (const session of held.values())
+          tasksOf(this.#backend).watch(session.end('unavailable'));
       },
     });
   }

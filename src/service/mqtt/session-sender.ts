@@ -10,6 +10,7 @@ import { LograftError } from '../../base/errors.js';
 import type { Offset } from '../../base/units.js';
 import { matchesPattern } from '../../delivery/filter/topic-patterns.js';
 import type { InFlight, Qos, StoredSubscription } from '../../delivery/mqtt/session-calls.js';
+import type { ErrorBoundary } from '../../observability/error-boundary.js';
 import { AccessDenied } from '../access/access.js';
 import type { PubSub } from '../pubsub/pubsub.js';
 import type { RetainedPage, TopicListener, TopicMessage } from '../pubsub/pubsub-types.js';
@@ -25,6 +26,7 @@ const NO_IDENTIFIERS: readonly number[] = [];
 
 export type SenderSession = {
   readonly clientId: string;
+  readonly boundary: ErrorBoundary;
   readonly pubsub: Pick<PubSub, 'subscriber' | 'retained' | 'messageAt' | 'end'>;
   readonly listener: SessionListener;
   readonly window: PacketWindow;
@@ -170,7 +172,16 @@ export class SessionSender implements TopicListener {
   }
 
   #write(publish: OutgoingPublish, slot: Slot | null): void {
-    if (!this.#session.listener.sendPublish(publish) && slot !== null) this.settle(slot);
+    const { listener, boundary } = this.#session;
+    let isSent = false;
+    try {
+      isSent = listener.sendPublish(publish);
+    } catch (error) {
+      // MQTT has no delivery limit. A repeated or retained message would end every new connection.
+      if (!publish.isDuplicate && publish.message.offset >= 0) throw error;
+      boundary.report('consumer', error);
+    }
+    if (!isSent && slot !== null) this.settle(slot);
   }
 
   #update(): void {
@@ -184,10 +195,12 @@ export class SessionSender implements TopicListener {
     if (this.#backlog !== null) return this.#backlog;
     const patterns = new Set<string>();
     this.#backlog = patterns;
-    this.#sendBacklog(patterns).catch((error) => {
-      if (!(error instanceof LograftError)) throw error;
-      this.#session.end('unavailable');
-    });
+    this.#session.boundary.watch(
+      this.#sendBacklog(patterns).catch((error) => {
+        if (!(error instanceof LograftError)) throw error;
+        this.#session.end('unavailable');
+      }),
+    );
     return patterns;
   }
 

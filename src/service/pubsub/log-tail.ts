@@ -12,9 +12,10 @@ import { LograftError } from '../../base/errors.js';
 import type { Offset, TopicId } from '../../base/units.js';
 import { BYTES_PER_STEP, TURN_STEPS, type WorkBudget } from '../../base/work-budget.js';
 import { PatternTrie } from '../../delivery/filter/pattern-trie.js';
-import { matchesPattern, PUBSUB_TOPIC } from '../../delivery/filter/topic-patterns.js';
+import { matchesPattern } from '../../delivery/filter/topic-patterns.js';
 import type { Warn } from '../../observability/rate-limited-warning.js';
 import type { Backend } from '../backend.js';
+import { tasksOf } from '../tasks.js';
 import { type MessagePage, MessagePages } from './message-pages.js';
 import type { TopicMessage } from './pubsub-types.js';
 import type { LogEnd } from './shared-log.js';
@@ -61,7 +62,7 @@ export class LogTail {
     this.#backend = backend;
     this.#offset = offset;
     this.#pages = new MessagePages(backend, { topicId, partition: 0 }, warn);
-    void this.#follow();
+    this.#follow().catch(this.#onError);
   }
 
   /** It closes when its last subscriber leaves. */
@@ -104,7 +105,7 @@ export class LogTail {
     if (cursor.mode !== 'paused') return;
     cursor.mode = 'behind';
     this.#behind.add(cursor);
-    if (!this.#isCatchingUp) void this.#catchUp();
+    if (!this.#isCatchingUp) this.#catchUp().catch(this.#onError);
   }
 
   async #follow(): Promise<void> {
@@ -223,10 +224,16 @@ export class LogTail {
   }
 
   #fail(fate: string): void {
-    const error = new LograftError('NOT_FOUND', `the topic ${PUBSUB_TOPIC} was ${fate}`);
+    const error = new LograftError('NOT_FOUND', `the publish-subscribe log was ${fate}`);
     this.#isClosed = true;
     for (const cursor of [...this.#cursors]) cursor.fail(error);
   }
+
+  /** Without its loops it would leave the subscribers waiting. They resume on a new tail. */
+  readonly #onError = (error: unknown): void => {
+    tasksOf(this.#backend).report('consumer', error);
+    this.#fail('not readable');
+  };
 
   #nextTurn(): Promise<void> {
     return new Promise((resolve) => this.#backend.clock.soon(resolve));

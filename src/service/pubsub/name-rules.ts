@@ -31,16 +31,19 @@ export function requirePattern(access: Access, pattern: string): void {
 
 /** Lets a session consume the log for as long as it may read each of some patterns. */
 export class LogAccess extends Access {
+  readonly #logName: string;
   readonly #patterns: readonly string[];
   readonly #grants: readonly Permission[];
 
   constructor(
     authorizer: Authorizer,
     session: Session,
+    logName: string,
     patterns: readonly string[],
     grants: readonly Permission[],
   ) {
     super(authorizer, session);
+    this.#logName = logName;
     this.#patterns = patterns;
     this.#grants = grants;
   }
@@ -51,7 +54,7 @@ export class LogAccess extends Access {
     for (const [operation, grantedType, grantedName] of this.#grants) {
       if (grantedType === type && grantedName === name) operations |= operationBit(operation);
     }
-    if (type !== 'TOPIC' || name !== PUBSUB_TOPIC) return operations;
+    if (type !== 'TOPIC' || name !== this.#logName) return operations;
     const isCovered = this.#patterns.every((pattern) => mayRead(this, pattern));
     return isCovered ? operations | CONSUME : operations;
   }

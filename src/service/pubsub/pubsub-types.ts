@@ -24,7 +24,7 @@ export type TopicMessage = LogRecord & {
 };
 
 export type TopicListener = {
-  /** Called once per message, however many patterns match. Must not throw. */
+  /** Called once per message, however many patterns match. */
   onMessage(message: TopicMessage): void;
   /** The log was deleted or truncated. Nothing more is delivered. */
   onClosed(error: LograftError): void;

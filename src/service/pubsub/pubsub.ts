@@ -53,6 +53,11 @@ export class PubSub {
     return this.#ownPublisher;
   }
 
+  /** The topic that is the log, or will be. */
+  get logName(): string {
+    return this.#thread.log.name;
+  }
+
   /** Throws if a topic of the log's name is unsuitable. */
   get isOpen(): boolean {
     return this.#thread.log.find() !== null;
@@ -140,11 +145,11 @@ export class PubSub {
   ): { readonly queues: Queues; readonly delivery: DeliveryService } {
     const backend = this.#backend;
     const service = this.#service;
-    const { session, quota } = service;
+    const { session, quota, boundary } = service;
     const { nodeId, clock, configs } = backend;
-    const access = new LogAccess(backend.authorizer, session, patterns, grants);
+    const access = new LogAccess(backend.authorizer, session, this.logName, patterns, grants);
     const scoped: QueueSession = {
-      ...{ session, quota, access, nodeId, clock, configs },
+      ...{ session, boundary, quota, access, nodeId, clock, configs },
       image: () => backend.image(),
       isCurrent: () => backend.isCurrent(),
       leaders: () => backend.leaders(),

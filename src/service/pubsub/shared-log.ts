@@ -3,15 +3,17 @@ import { LograftError } from '../../base/errors.js';
 import type { Offset, TopicId } from '../../base/units.js';
 import type { TopicImage } from '../../control/image/image.js';
 import { FEATURE_LEVEL_QUEUES } from '../../control/image/records.js';
-import { isQueueTopic } from '../../control/image/subscriptions.js';
+import {
+  SHARED_LOG_BATCH_BYTES_MAX,
+  sharedLogName,
+  sharedLogProblem,
+} from '../../control/image/reserved-names.js';
 import type { ControlResult } from '../../control/operations.js';
 import { PUBSUB_TOPIC } from '../../delivery/filter/topic-patterns.js';
 import type { Backend } from '../backend.js';
 import { queryOffset } from '../queues/start-offsets.js';
 import { topicRules } from '../topic-rules.js';
 
-/** A body of 16 MiB, with its name and properties. */
-const BATCH_BYTES_MAX = 18 << 20;
 const CREATE_MS_MAX = 10_000;
 const CREATE_RETRY_MS = 100;
 
@@ -27,6 +29,12 @@ export class SharedLog {
     this.#backend = backend;
   }
 
+  /** The topic may not exist yet. */
+  get name(): string {
+    const image = this.#backend.image();
+    return sharedLogName(image, this.#isCompacted(image.topics.get(PUBSUB_TOPIC)));
+  }
+
   /** Null if it has to be created. @throws LograftError INVALID_REQUEST */
   find(): TopicImage | null {
     const backend = this.#backend;
@@ -35,13 +43,15 @@ export class SharedLog {
     if (featureLevel < FEATURE_LEVEL_QUEUES) {
       refuse(`publish-subscribe needs feature level ${FEATURE_LEVEL_QUEUES}: upgrade all nodes`);
     }
-    const topic = topics.get(PUBSUB_TOPIC);
+    const topic = topics.get(this.name);
     if (topic === undefined) return null;
-    const { length } = topic.partitions;
-    if (length !== 1) refuseLog(`has ${length} partitions instead of one`);
-    if (isQueueTopic(topic)) refuseLog('is a queue');
-    if (topicRules(backend, topic).isKeyRequired) refuseLog('is compacted');
-    return topic;
+    const problem = sharedLogProblem(
+      topic.partitions.length,
+      topic.configs,
+      this.#isCompacted(topic),
+    );
+    if (problem === null) return topic;
+    refuse(`publish-subscribe needs the topic ${topic.name}, but it ${problem}: delete it`);
   }
 
   /** Rejects with LograftError INVALID_REQUEST or TIMED_OUT. */
@@ -63,6 +73,10 @@ export class SharedLog {
     return this.#nextEnd;
   }
 
+  #isCompacted(topic: TopicImage | undefined): () => boolean {
+    return () => topic !== undefined && topicRules(this.#backend, topic).isKeyRequired;
+  }
+
   async #queryEnd(): Promise<LogEnd> {
     const { topicId } = await this.open();
     const key = { topicId, partition: 0 };
@@ -79,14 +93,17 @@ export class SharedLog {
       const topic = this.find();
       if (topic !== null) return topic;
     } while (backend.clock.monotonicMs() < deadlineMs);
-    throw new LograftError('TIMED_OUT', `cannot create the topic ${PUBSUB_TOPIC}: ${reason}`);
+    throw new LograftError('TIMED_OUT', `cannot create the topic ${this.name}: ${reason}`);
   }
 
   /** Returns why the topic may still be missing. */
   async #requestCreation(): Promise<string> {
-    const configs = { 'max.message.bytes': String(BATCH_BYTES_MAX), 'cleanup.policy': 'delete' };
+    const configs = {
+      'max.message.bytes': String(SHARED_LOG_BATCH_BYTES_MAX),
+      'cleanup.policy': 'delete',
+    };
     const layout = { partitions: 1, replicationFactor: -1, assignments: null };
-    const topics = [{ name: PUBSUB_TOPIC, ...layout, configs }];
+    const topics = [{ name: this.name, ...layout, configs }];
     try {
       const operation = { kind: 'createTopics', topics, isValidateOnly: false } as const;
       const result = await this.#backend.control(operation, CREATE_MS_MAX);
@@ -97,10 +114,6 @@ export class SharedLog {
       throw error;
     }
   }
-}
-
-function refuseLog(problem: string): never {
-  refuse(`publish-subscribe needs the topic ${PUBSUB_TOPIC}, but it ${problem}: delete it`);
 }
 
 function refuse(message: string): never {

@@ -55,16 +55,16 @@ export class TopicPublisher {
       }
     } catch (error) {
       const refusal = expected(error);
-      return thread.backend.clock.soon(() => done(refusal));
+      return this.#service.boundary.clock.soon(() => done(refusal));
     }
     const bytes = bytesOf(publication);
     const record = recordOf(publication, thread.backend.clock.wallMs());
     this.#service.quota.charge('produce', bytes);
     thread.pendingBytes += bytes + PENDING_OVERHEAD_BYTES;
-    const finish: PublishDone = (error) => {
+    const finish: PublishDone = this.#service.boundary.guard((error) => {
       thread.pendingBytes -= bytes + PENDING_OVERHEAD_BYTES;
       done(error);
-    };
+    });
     if (topic !== null && this.#last === null && !publication.isRetained) {
       return this.#append(topic, record, bytes, finish);
     }
@@ -76,6 +76,7 @@ export class TopicPublisher {
       else this.#append(log, record, bytes, finish);
     });
     this.#last = last;
+    this.#service.boundary.watch(last);
   }
 
   /** The caller has checked the publication. */

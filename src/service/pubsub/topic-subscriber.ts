@@ -24,6 +24,7 @@ export class TopicSubscriber implements Cursor {
   #tail: LogTail | null = null;
   #topicId: TopicId | null = null;
   #cancelThrottle: (() => void) | null = null;
+  readonly #onClosing: () => void;
   #isPaused = true;
   #isClosed = false;
 
@@ -37,6 +38,7 @@ export class TopicSubscriber implements Cursor {
     this.#service = service;
     this.#listener = listener;
     this.offset = from;
+    this.#onClosing = service.boundary.hold(() => this.close());
   }
 
   /** Every record below it has been delivered or skipped. */
@@ -91,12 +93,21 @@ export class TopicSubscriber implements Cursor {
 
   close(): void {
     this.#isClosed = true;
+    this.#onClosing();
     this.#cancelThrottle?.();
     for (const pattern of this.patterns.keys()) this.unsubscribe(pattern);
   }
 
   /** For the tail. */
   deliver(message: TopicMessage, topicId: TopicId): void {
+    try {
+      this.#deliver(message, topicId);
+    } catch (error) {
+      this.#service.boundary.fail(error);
+    }
+  }
+
+  #deliver(message: TopicMessage, topicId: TopicId): void {
     const { expiresAtMs } = message;
     if (expiresAtMs < Infinity && expiresAtMs <= this.#thread.backend.clock.wallMs()) return;
     if (!mayRead(this.#service.access, message.name)) return;
@@ -109,13 +120,13 @@ export class TopicSubscriber implements Cursor {
   fail(error: LograftError): void {
     if (this.#isClosed) return;
     this.close();
-    this.#listener.onClosed(error);
+    this.#service.boundary.run(() => this.#listener.onClosed(error));
   }
 
   #throttle(): void {
     const pauseMs = this.#service.quota.pauseMs('fetch');
     if (pauseMs === 0) return;
-    this.#cancelThrottle = this.#thread.backend.clock.after(pauseMs, () => {
+    this.#cancelThrottle = this.#service.boundary.clock.after(pauseMs, () => {
       this.#cancelThrottle = null;
       this.#throttle();
       this.#update();

@@ -9,6 +9,7 @@ import type { Backend } from '../backend.js';
 import { ensureDeliveryTopic, ensureHoldingTopic } from '../internal-topics.js';
 import { type OrderedWrite, OrderedWriter, type WriteResult } from '../ordered-writer.js';
 import { SEND_TIMEOUT_MS } from '../queues/send.js';
+import { tasksOf } from '../tasks.js';
 
 const CREATE_RETRY_MS = 100;
 const PENDING_BYTES_MAX = 128 * 1024 * 1024;
@@ -53,7 +54,7 @@ export class HoldingWriter {
     const waiting = this.#waiting.get(name);
     if (waiting !== undefined) return void waiting.push(write);
     const topic = this.#usableTopic(name);
-    if (topic === undefined) return void this.#create(name, [write]);
+    if (topic === undefined) return tasksOf(this.#backend).watch(this.#create(name, [write]));
     const partition = holdingPartitionOf(topic, write.target);
     this.#writer.add({ topicId: topic.topicId, partition }, write);
   }

@@ -5,6 +5,7 @@ import type { TopicId } from '../../base/units.js';
 import { randomUuid } from '../../base/uuid.js';
 import type { BrokerImage } from '../../control/image/image.js';
 import type { QueueDeclaration } from '../../control/image/topology/changes.js';
+import type { ErrorBoundary } from '../../observability/error-boundary.js';
 import type { ShardBackend } from '../backend.js';
 import type { Topology } from './topology.js';
 
@@ -14,6 +15,7 @@ export type ExclusiveService = Pick<
   ShardBackend,
   'nodeId' | 'clock' | 'image' | 'isOnThisShard'
 > & {
+  readonly boundary: ErrorBoundary;
   readonly topology: Topology;
 };
 
@@ -74,7 +76,8 @@ export class ExclusiveQueues {
       await topology.deleteExclusiveQueues(this.connectionId);
     } catch (error) {
       if (!(error instanceof LograftError)) throw error;
-      if (error.code !== 'INVALID_REQUEST') clock.after(RETRY_MS, () => void this.close());
+      if (error.code !== 'INVALID_REQUEST')
+        clock.after(RETRY_MS, () => this.#connection.service.boundary.watch(this.close()));
     }
   }
 }

@@ -27,6 +27,9 @@ function emptyNode() {
     endOffset: 0,
   });
   const authenticator = new Authenticator({
+    reportError: (_domain, error) => {
+      throw error;
+    },
     clock,
     failureDelayMs: 0,
     users: () => users.table(),

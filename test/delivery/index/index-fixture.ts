@@ -167,6 +167,9 @@ export class IndexFixture extends Fixture {
       return () => void this.timers.delete(timer);
     };
     return new IndexHost({
+      onFilterError: (error) => {
+        throw error;
+      },
       disk: this.disk,
       clock: { monotonicMs: now, wallMs: now, after, wake: after, soon: (run) => after(0, run) },
       readRange: (fd, filePosition, length) => {

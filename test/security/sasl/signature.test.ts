@@ -17,6 +17,9 @@ const newClient = () => ({ listener: { name: 'rocketmq' }, peer: { host: '::1' }
 let table: UserTable;
 const events: LoginEvent[] = [];
 const authenticator = new Authenticator({
+  reportError: (_domain, error) => {
+    throw error;
+  },
   clock: systemClock,
   failureDelayMs: 0,
   users: () => table,

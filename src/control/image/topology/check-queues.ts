@@ -1,6 +1,8 @@
 /** RabbitMQ's rules for declaring and deleting queues. Pure. */
+import { DEAD_LETTER_QUEUE } from '../../../delivery/activemq-queues.js';
 import { consumerCount } from '../consumers.js';
 import type { ClusterImage } from '../image.js';
+import { isOwnedQueueName } from '../reserved-names.js';
 import type { Changes, QueueDeclaration } from './changes.js';
 import { hasDelayedExchange, isDelayQueue } from './delay-queue.js';
 import { findQueue, hasVhost, queueByTopicId, queueSubscription } from './lookup.js';
@@ -17,7 +19,13 @@ import {
   type TopologyRefusal,
   type Verdict,
 } from './refusals.js';
-import { type Declared, QUEUE_TYPES, type Queue, type QueueType } from './topology-types.js';
+import {
+  DEFAULT_VHOST,
+  type Declared,
+  QUEUE_TYPES,
+  type Queue,
+  type QueueType,
+} from './topology-types.js';
 
 type Declaration = Changes['declareQueue'];
 
@@ -58,6 +66,8 @@ export function refuseNewQueue(wanted: Declaration, type: QueueType): TopologyRe
   const what = subject('queue', wanted);
   const reserved = wanted.isServerNamed ? null : refuseReserved('queue', wanted.name);
   if (reserved !== null) return reserved;
+  const shared = refuseSharedName(wanted, type);
+  if (shared !== null) return shared;
   if (!QUEUE_TYPES.includes(type)) {
     const detail = `unsupported queue type ${JSON.stringify(type)}`;
     return failed(`invalid arg 'x-queue-type' for ${what}: ${detail}`);
@@ -83,6 +93,20 @@ export function checkQueueDeletion(image: ClusterImage, change: Changes['deleteQ
     refuseLocked(queue, change.connectionId) ??
     (isUsed ? failed(`${subject('queue', queue)} in use`) : null)
   );
+}
+
+/** Other connections depend on these queues. */
+function refuseSharedName(wanted: Declaration, type: QueueType): TopologyRefusal | null {
+  const { vhost, name, owner, isAutoDelete } = wanted;
+  if (vhost !== DEFAULT_VHOST) return null;
+  const what = subject('queue', wanted);
+  if (isOwnedQueueName(name) && owner === null) {
+    return forbidden(`${what} has a name that is reserved for JMS connections`);
+  }
+  if (name !== DEAD_LETTER_QUEUE) return null;
+  const isTemporary = isAutoDelete || wanted.arguments['x-expires'] !== undefined;
+  if (owner === null && !isTemporary && type !== 'stream') return null;
+  return forbidden(`${what} holds dead letters, and cannot be exclusive, temporary or a stream`);
 }
 
 /** The first property that only a classic queue may have. */

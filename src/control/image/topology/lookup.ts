@@ -2,6 +2,7 @@
 import type { TopicId } from '../../../base/units.js';
 import type { Subscription } from '../../../delivery/subscription.js';
 import type { ClusterImage, TopicImage } from '../image.js';
+import { needsOwnTopic } from '../reserved-names.js';
 import { findSubscription } from '../subscriptions.js';
 import { keyOf } from './topology-image.js';
 import { DEFAULT_VHOST, type Exchange, type Queue } from './topology-types.js';
@@ -26,6 +27,7 @@ export function findQueue(image: ClusterImage, vhost: string, name: string): Que
   if (declared !== undefined || vhost !== DEFAULT_VHOST) return declared;
   const topic = image.topics.get(name);
   if (!topic || topic.isInternal || queueByTopicId(image, topic.topicId)) return undefined;
+  if (needsOwnTopic(image, name)) return undefined;
   if (!undeclared.has(topic)) undeclared.set(topic, asQueue(topic));
   return undeclared.get(topic);
 }

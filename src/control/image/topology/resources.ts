@@ -11,6 +11,7 @@
 import { createHash } from 'node:crypto';
 import { isInternalTopic } from '../../../base/partition-key.js';
 import type { ClusterImage } from '../image.js';
+import { needsOwnTopic } from '../reserved-names.js';
 import { refuseCollision, refuseTopicName } from '../topic-name.js';
 import { findQueue } from './lookup.js';
 import { keyOf } from './topology-image.js';
@@ -42,7 +43,7 @@ export function queueResource(image: ClusterImage, ref: Named): string {
   const existing = findQueue(image, vhost, name);
   if (existing !== undefined) return existing.topic;
   const plain = vhostResource(vhost) + name;
-  const isTaken = image.topics.has(plain) || isInternalTopic(plain);
+  const isTaken = image.topics.has(plain) || isInternalTopic(plain) || needsOwnTopic(image, plain);
   return isTaken || refuseTopicName(plain) || refuseCollision(image.foldedNames, plain)
     ? `${queueResourcePrefix(ref)}-${digest(keyOf(vhost, name))}`
     : plain;

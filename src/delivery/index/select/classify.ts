@@ -7,8 +7,15 @@ import { compileClassifier, NO_LABEL } from '../../filter/classifier.js';
 import type { ClassifyRequest } from '../../message-source.js';
 import { type IndexedLog, MESSAGE_WORK } from './indexed-log.js';
 
-/** Stops early if the budget runs out, but always works on one message. */
-export function classify(log: IndexedLog, { position, batches }: ClassifyRequest): number[][] {
+/**
+ * Stops early if the budget runs out, but always works on one message. `onError` gets the exception
+ * of a classifier, and returns the message's label.
+ */
+export function classify(
+  log: IndexedLog,
+  { position, batches }: ClassifyRequest,
+  onError: (error: unknown) => number,
+): number[][] {
   const { budget } = log;
   const records = new Map<Offset, LogRecord | null>();
   const recordAt = (offset: Offset): LogRecord | null => {
@@ -23,7 +30,12 @@ export function classify(log: IndexedLog, { position, batches }: ClassifyRequest
     for (const offset of offsets) {
       if (budget.left <= 0 && records.size > 0) break;
       const record = recordAt(offset);
-      const label = record === null ? NO_LABEL : compileClassifier(classifier)(record, budget);
+      let label: number | null;
+try {
+label = record === null ? NO_LABEL : compileClassifier(classifier)(record, budget);
+} catch (error) {
+label = onError(error);
+}
       if (label === null) break;
       labels.push(label);
       budget.left -= MESSAGE_WORK + (record === null ? 0 : readStepsOf(record.headers));

@@ -13,6 +13,9 @@ import { type Entry, entryAt, type IndexedLog, MESSAGE_WORK } from './indexed-lo
 /** `undecided`: the filter needs another turn, and the budget is used up. */
 export type SkipReason = LocatedMessage['skipReason'] | 'compacted' | 'undecided';
 
+/** A subscription's filter has thrown. The `cause` is its exception. */
+export class FilterFailure extends Error {}
+
 const filters = new CompileCache<RecordFilter | null>();
 
 export function skipReasons(log: IndexedLog, policy: DeliveryPolicy): (entry: Entry) => SkipReason {
@@ -23,7 +26,7 @@ export function skipReasons(log: IndexedLog, policy: DeliveryPolicy): (entry: En
     if (filter !== null || entry.offset < log.compactedOffset) {
       const record = log.recordAt(entry.offset);
       if (record === null) return 'compacted';
-      const verdict = filter === null || filter(record, log.budget);
+      const verdict = filter === null || apply(filter, record, log.budget);
       if (verdict === false) return 'filtered';
       if (verdict === null) {
         log.budget.left = Math.min(log.budget.left, 0);
@@ -32,6 +35,14 @@ export function skipReasons(log: IndexedLog, policy: DeliveryPolicy): (entry: En
     }
     return isDuplicate(log, policy, entry) ? 'duplicate' : null;
   };
+}
+
+function apply(filter: RecordFilter, ...args: Parameters<RecordFilter>): boolean | null {
+try {
+return filter(...args);
+} catch (cause) {
+throw new FilterFailure('a filter has thrown', { cause });
+}
 }
 
 function filterOf(policy: DeliveryPolicy): RecordFilter | null {

@@ -79,7 +79,9 @@ export class AmqpChannel implements Channel {
   }
 
   notify<N extends MethodName>(name: N, args: Args<N>): void {
-    void Promise.resolve(this.#lastHandler).then(() => this.send(name, args));
+    this.service.boundary.watch(
+      Promise.resolve(this.#lastHandler).then(() => this.send(name, args)),
+    );
   }
 
   sendContent<N extends MethodName>(
@@ -217,6 +219,7 @@ export class AmqpChannel implements Channel {
       }
     });
     this.#pending.add(pending);
+    this.service.boundary.watch(pending);
   }
 }
 

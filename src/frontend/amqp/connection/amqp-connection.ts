@@ -10,13 +10,14 @@ import { systemClock } from '../../../base/clock.js';
 import { printable } from '../../../base/printable.js';
 import type { MonotonicMs } from '../../../base/units.js';
 import type { ConnectionId, Sockets } from '../../../native/sockets.js';
+import type { ErrorBoundary } from '../../../observability/error-boundary.js';
 import type { Warn } from '../../../observability/rate-limited-warning.js';
 import { AmqpError } from '../../../protocol/amqp/amqp-error.js';
 import { FRAME_TYPES, type Frame } from '../../../protocol/amqp/frames.js';
 import { decodeMethod } from '../../../protocol/amqp/method-codec.js';
 import type { Method, MethodName } from '../../../protocol/amqp/methods.js';
 import type { ShardService } from '../../../service/service.js';
-import { closeArguments, toAmqpError } from '../errors.js';
+import { closeArguments, INTERNAL_ERROR, toAmqpError } from '../errors.js';
 import { ContentBudget } from './content-assembler.js';
 import { FrameInput } from './frame-input.js';
 import { FrameOutput } from './frame-output.js';
@@ -32,7 +33,6 @@ export type ConnectionHost = {
   readonly sockets: Sockets;
   readonly contentBudget: ContentBudget;
   readonly warn: Warn;
-  readonly warnOfBug: Warn;
   onLogin(id: ConnectionId): void;
 };
 
@@ -42,6 +42,7 @@ export class AmqpConnection {
   readonly output: FrameOutput;
   readonly contentBudget: ContentBudget;
   readonly #host: ConnectionHost;
+  readonly #boundary: ErrorBoundary;
   readonly #client: string;
   readonly #handshake: Handshake;
   readonly #heartbeats: Heartbeats;
@@ -56,6 +57,7 @@ export class AmqpConnection {
     const { clock, session } = service;
     this.id = id;
     this.#host = host;
+    this.#boundary = service.boundary;
     this.#client = session.peer.host;
     this.contentBudget = new ContentBudget(PARTIAL_BYTES_MAX, host.contentBudget);
     this.output = new FrameOutput(id, host.sockets, clock, () => {
@@ -93,8 +95,8 @@ export class AmqpConnection {
     const fields = { client: this.#client, user: this.#open?.user, method };
     const error = toAmqpError(cause);
     if (error === null) {
-      this.#host.warnOfBug({ ...fields, error: cause instanceof Error ? cause.stack : cause });
-      return new AmqpError('INTERNAL_ERROR', 'see the log of this node');
+      this.#boundary.fail(cause);
+      return INTERNAL_ERROR;
     }
     this.#host.warn({ ...fields, reason: printable(error.message) });
     return error;
@@ -194,12 +196,14 @@ export class AmqpConnection {
 
   #run(work: Promise<void>, method?: MethodName): void {
     this.#isBusy = true;
-    work.then(
-      () => {
-        this.#isBusy = false;
-        this.input.resume();
-      },
-      (error) => this.#fail(error, method),
+    this.#boundary.watch(
+      work.then(
+        () => {
+          this.#isBusy = false;
+          this.input.resume();
+        },
+        (error) => this.#fail(error, method),
+      ),
     );
   }
 
@@ -217,7 +221,7 @@ export class AmqpConnection {
   #leave(state: 'failed' | 'ended'): void {
     this.#state = state;
     this.#deadlineMs = Math.min(this.#deadlineMs, systemClock.monotonicMs() + HANDSHAKE_MS_MAX);
-    if (this.#open?.isOpen) void this.#open.close();
+    if (this.#open?.isOpen) this.#boundary.watch(this.#open.close());
     this.input.resume();
   }
 }

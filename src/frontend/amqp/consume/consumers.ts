@@ -66,7 +66,7 @@ export class Consumers {
     const closing = Array.from(this.#open, (consumer) => consumer.close());
     // A reply consumer has only a tag.
     for (const each of this.#byTag.values())
-      if (!(each instanceof QueueConsumer)) void each.cancel();
+      if (!(each instanceof QueueConsumer)) this.#channel.service.boundary.watch(each.cancel());
     await waitAtMost(this.#channel.service.clock, Promise.all(closing));
   }
 

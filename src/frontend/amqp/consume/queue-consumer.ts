@@ -6,6 +6,7 @@ import type { Queue } from '../../../control/image/topology/topology-types.js';
 import type { Subscription } from '../../../delivery/subscription.js';
 import { AmqpError } from '../../../protocol/amqp/amqp-error.js';
 import { textOf } from '../../../protocol/amqp/field-values.js';
+import { SELECTOR_FAILED_TEXT } from '../../../service/delivery/consumer-selector.js';
 import {
   type CloseReason,
   type Delivery,
@@ -97,7 +98,7 @@ export class QueueConsumer implements Holder {
   }
 
   onEmpty(): void {
-    if (this.#state === 'cancelled') void this.close();
+    if (this.#state === 'cancelled') this.#channel.service.boundary.watch(this.close());
   }
 
   /** Requeues the unacknowledged messages. */
@@ -165,7 +166,9 @@ export class QueueConsumer implements Holder {
       this.#endedWhileOpening = reason;
     } else if (reason === 'deleted') {
       if (this.#state === 'consuming') this.#options.onCancelled();
-      void this.close();
+      this.#channel.service.boundary.watch(this.close());
+    } else if (reason === 'selector-failed') {
+      channel.fail(new AmqpError('PRECONDITION_FAILED', SELECTOR_FAILED_TEXT));
     } else if (reason === 'fenced') {
       channel.fail(
         new AmqpError('CONNECTION_FORCED', 'this node has lost contact with the cluster'),

@@ -45,7 +45,7 @@ export function allowNodeOrigins(
   raw.setHeader('access-control-allow-methods', 'GET, POST, PUT, PATCH, DELETE');
   raw.setHeader('access-control-allow-headers', 'authorization, content-type');
   raw.setHeader('access-control-max-age', PREFLIGHT_CACHE_S);
-  void reply.code(204).send();
+  reply.code(204).send();
 }
 
 /** People type `localhost` where a node advertises 127.0.0.1. */

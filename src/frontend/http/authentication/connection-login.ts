@@ -56,9 +56,13 @@ export class ConnectionLogin {
       clock.soon(() => done(NO_CREDENTIALS));
       return;
     }
-    authenticator.verify(session, credentials, (result) => {
-      done(result.kind !== 'success' || this.#accept(header, result) ? result : NO_USERS);
-    });
+    authenticator.verify(
+      session,
+      credentials,
+      this.#service.boundary.guard((result) => {
+        done(result.kind !== 'success' || this.#accept(header, result) ? result : NO_USERS);
+      }),
+    );
   }
 
   /** Whether a response in progress must end. */

@@ -44,7 +44,11 @@ export class MainLogins {
     const service = this.#host.service(session);
     const login = new ConnectionLogin(service);
     const connections = this.#connections;
-    if (connections.size === 0) this.#timer = setInterval(() => this.#recheck(), RECHECK_MS);
+    if (connections.size === 0)
+      this.#timer = setInterval(
+        service.boundary.guard(() => this.#recheck()),
+        RECHECK_MS,
+      );
     if (session.loginDeadlineMs !== undefined) this.#pending.add(socket, service, connections.size);
     connections.set(socket, { service, login, responses: new Map(), lastCheck: Promise.resolve() });
     socket.once('close', () => {

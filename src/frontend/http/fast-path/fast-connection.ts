@@ -1,7 +1,9 @@
 /** A client connection on the fast path: its buffered input and its ordered response queue. */
 import type { MonotonicMs } from '../../../base/units.js';
 import type { ConnectionId, Sockets } from '../../../native/sockets.js';
+import { INTERNAL_ERROR_TEXT } from '../../../observability/error-boundary.js';
 import { ResponseQueue } from '../../response-queue.js';
+import { PROBLEM_TYPE, problemText } from '../problem-json.js';
 import { HeadCache } from './head-cache.js';
 import type { ShardService } from '../../../service/service.js';
 import type { ConnectionLogin } from '../authentication/connection-login.js';
@@ -138,8 +140,22 @@ export class FastConnection {
     if (this.isFlushed) this.sockets.close(this.id);
     else {
       const pauseMs = this.task === null ? POLL_MS : TASK_POLL_MS;
-      setTimeout(() => this.closeWhenFlushed(), pauseMs);
+      this.service.clock.after(pauseMs, () => this.closeWhenFlushed());
     }
+  }
+
+  /** The oldest open request gets a 500, unless a task may have begun its response. */
+  abort(): void {
+    if (this.task === null && !this.isClosing) {
+      const body = problemText(500, 'INTERNAL', INTERNAL_ERROR_TEXT, {});
+      const head = `content-type: ${PROBLEM_TYPE}\r\ncontent-length: ${body.length}`;
+      this.sockets.writeAscii(
+        this.id,
+        `HTTP/1.1 500 Internal Server Error\r\n${head}\r\nconnection: close\r\n\r\n${body}`,
+      );
+    }
+    this.isClosing = true;
+    this.sockets.close(this.id);
   }
 
   #send({ content, isLast }: FastResponse): void {
@@ -153,6 +169,6 @@ export class FastConnection {
     if (onQueueEmpty === null || this.responses.size > 0) return;
     this.onQueueEmpty = null;
     // The response is flushed at the end of this event loop iteration.
-    setImmediate(onQueueEmpty);
+    this.service.clock.soon(onQueueEmpty);
   }
 }

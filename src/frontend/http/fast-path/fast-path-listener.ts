@@ -109,23 +109,31 @@ export class FastPathListener implements ShardFrontEnd {
     this.#connections.get(id)?.task?.pump();
   }
 
+  abort(id: ConnectionId): void {
+    this.#connections.get(id)?.abort();
+  }
+
   /** Enforces the stall, idle and incomplete request timeouts. Call periodically. */
   tick(): void {
     const nowMs = this.#nowMs();
     for (const connection of this.#connections.values()) {
-      // A queue that was never half full emits no drain event.
-      connection.task?.pump();
-      const isStalled = connection.isStalled(nowMs, HTTP_STREAM_STALL_MS_MAX);
-      const isWorkedOn = connection.isFallingBack || connection.isHeld || connection.task !== null;
-      const isUnfinished = connection.unread !== null && !isWorkedOn;
-      const idleMs = nowMs - connection.activeMs;
-      const isLate = isUnfinished && idleMs > HTTP_HEADERS_MS_MAX;
-      const isIdle = connection.isIdle && idleMs > HTTP_IDLE_MS_MAX;
-      const isRevoked = this.#logins.hasEnded(connection) || connection.hasRevokedStream();
-      if (isStalled || isIdle || isRevoked) this.#host.sockets.close(connection.id);
-      // Node's server reports the timeout of an incomplete request.
-      else if (isLate) this.#fallBack(connection);
+      connection.service.boundary.run(() => this.#check(connection, nowMs));
     }
+  }
+
+  #check(connection: FastConnection, nowMs: MonotonicMs): void {
+    // A queue that was never half full emits no drain event.
+    connection.task?.pump();
+    const isStalled = connection.isStalled(nowMs, HTTP_STREAM_STALL_MS_MAX);
+    const isWorkedOn = connection.isFallingBack || connection.isHeld || connection.task !== null;
+    const isUnfinished = connection.unread !== null && !isWorkedOn;
+    const idleMs = nowMs - connection.activeMs;
+    const isLate = isUnfinished && idleMs > HTTP_HEADERS_MS_MAX;
+    const isIdle = connection.isIdle && idleMs > HTTP_IDLE_MS_MAX;
+    const isRevoked = this.#logins.hasEnded(connection) || connection.hasRevokedStream();
+    if (isStalled || isIdle || isRevoked) this.#host.sockets.close(connection.id);
+    // Node's server reports the timeout of an incomplete request.
+    else if (isLate) this.#fallBack(connection);
   }
 
   /** Stops reading. Requests in progress still get their responses. */
@@ -243,7 +251,7 @@ export class FastPathListener implements ShardFrontEnd {
     connection.task = null;
     this.#host.sockets.resumeReading(connection.id);
     // Deferred, so that the task's response precedes those of the buffered requests.
-    setImmediate(() => this.#resume(connection));
+    connection.service.clock.soon(() => this.#resume(connection));
   }
 
   /**
@@ -257,7 +265,7 @@ export class FastPathListener implements ShardFrontEnd {
     if (connection.responses.size > 0) connection.onQueueEmpty = resume;
     else if (kind === 'stream' || sockets.outboundBytes(connection.id) < UNSENT_BYTES_MAX) {
       return false;
-    } else setTimeout(resume, POLL_MS);
+    } else connection.service.clock.after(POLL_MS, resume);
     connection.isHeld = true;
     return true;
   }
@@ -302,8 +310,8 @@ export class FastPathListener implements ShardFrontEnd {
     if (!this.#connections.has(connection.id)) return;
     if (connection.responses.size > 0)
       connection.onQueueEmpty = () => this.#tryFallBack(connection);
-    else if (!connection.isFlushed) setTimeout(() => this.#tryFallBack(connection), POLL_MS);
-    else this.#detach(connection);
+    else if (connection.isFlushed) this.#detach(connection);
+    else connection.service.clock.after(POLL_MS, () => this.#tryFallBack(connection));
   }
 
   #detach(connection: FastConnection): void {

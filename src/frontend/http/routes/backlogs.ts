@@ -1,7 +1,7 @@
 /** The diagnosis and history of backlogs, and the audit of a subscription. */
 import type { FastifyInstance } from 'fastify';
 import Type, { type Static } from 'typebox';
-import type { Logger } from '../../../observability/logger.js';
+import type { ErrorBoundary } from '../../../observability/error-boundary.js';
 import type { ReaderFilter } from '../../../service/backlogs/backlogs.js';
 import { BacklogSampler } from '../../../service/backlogs/sampler.js';
 import { needs, PER_ITEM } from '../access/route-rule.js';
@@ -98,8 +98,8 @@ const audit = {
   response: responses(200, 'The counts.', Type.Object({ ...AUDIT, ...counts('unavailableCount') })),
 };
 
-export function backlogRoutes(app: FastifyInstance, logger: Logger): void {
-  const sampler = new BacklogSampler((err) => logger.error({ err }, 'sampling backlogs failed'));
+export function backlogRoutes(app: FastifyInstance, tasks: ErrorBoundary): void {
+  const sampler = new BacklogSampler(tasks.fail);
   app.addHook('onClose', async () => sampler.close());
 
   app.get<{ Querystring: Static<typeof ListQuery> }>(

@@ -5,6 +5,7 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { Static } from 'typebox';
 import { HTTP_WAIT_MS_MAX } from '../../../base/limits.js';
+import type { ErrorBoundary } from '../../../observability/error-boundary.js';
 import type { Consumer } from '../handlers/consumer/consumer.js';
 import { Consumers } from '../handlers/consumer/consumers.js';
 import type { TopicPartitionOffset } from '../handlers/consumer/owned.js';
@@ -34,9 +35,12 @@ type Read = Instance & { Querystring: Static<typeof Shape.RecordsQuery> };
 const v2 = [V2_TYPE];
 const done = restResponses(204, 'Success.', null);
 
-export function consumerRoutes(app: FastifyInstance): void {
+export function consumerRoutes(app: FastifyInstance, tasks: ErrorBoundary): void {
   const consumers = new Consumers(systemClock);
-  const timer = setInterval(() => consumers.expire(), EXPIRE_EVERY_MS);
+  const timer = setInterval(
+    tasks.guard(() => consumers.expire()),
+    EXPIRE_EVERY_MS,
+  );
   app.addHook('preClose', async () => {
     clearInterval(timer);
     await consumers.close();

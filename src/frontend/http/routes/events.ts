@@ -11,12 +11,12 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import Type, { type Static } from 'typebox';
 import { HTTP_EVENT_STREAMS_MAX } from '../../../base/limits.js';
 import type { Offset } from '../../../base/units.js';
+import type { Service } from '../../../service/service.js';
 import { recordsFrom } from '../handlers/read/events.js';
 import { Problem } from '../handlers/problem.js';
 import type { RecordPage } from '../../../service/record-pages.js';
 import { recordText } from '../handlers/read/record-text.js';
 import { partitionOf, topicNamed } from '../handlers/topics.js';
-import type { Logger } from '../../../observability/logger.js';
 import { EventStream, isEventSource, sendReconnect, type ServerEvent } from '../event-stream.js';
 import { responses } from '../openapi.js';
 import { ISOLATION, OFFSET, PartitionParams, offsetOf } from '../parameters.js';
@@ -54,7 +54,7 @@ type Events = {
   Headers: Static<typeof EventsHeaders>;
 };
 
-export function eventRoutes(app: FastifyInstance, logger: Logger): void {
+export function eventRoutes(app: FastifyInstance): void {
   const streams = new Set<EventStream>();
   app.addHook('preClose', async () => {
     await Promise.all([...streams].map((stream) => stream.close()));
@@ -84,7 +84,7 @@ export function eventRoutes(app: FastifyInstance, logger: Logger): void {
         }
       } catch (error) {
         await batches.return();
-        await stream.send([{ event: 'problem', data: JSON.stringify(problemOf(error, logger)) }]);
+        await stream.send([{ event: 'problem', data: JSON.stringify(problemOf(error, service)) }]);
       }
       await stream.close();
     },
@@ -103,11 +103,11 @@ function reconnectIfTransient(error: Error, request: FastifyRequest, reply: Fast
   sendReconnect(reply.hijack().raw, error.code);
 }
 
-function problemOf(error: unknown, logger: Logger): object {
+function problemOf(error: unknown, { boundary }: Service): object {
   if (error instanceof Problem) {
     return { status: error.status, code: error.code, detail: error.message, ...error.details };
   }
-  logger.error({ err: error }, 'an event stream failed');
+  boundary.report('request', error);
   return { status: 500, code: 'INTERNAL', detail: 'internal error: see the broker log' };
 }
 

@@ -89,7 +89,11 @@ export function streamRoutes(app: FastifyInstance): void {
       const pieces = readAhead(streamPieces(service, group, extent, request, gone.signal));
       const body = range === null ? pieces : skipBytes(pieces, range);
       // The status is already sent, so a truncated body is the only way to signal an error.
-      await pipeline(body, reply.raw).catch(() => reply.raw.destroy());
+      await pipeline(body, reply.raw).catch((error: NodeJS.ErrnoException) => {
+        reply.raw.destroy();
+        // Socket errors and the service's own have a code.
+        if (error.code === undefined) service.boundary.report('request', error);
+      });
     },
   );
 }

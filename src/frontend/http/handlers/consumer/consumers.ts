@@ -67,13 +67,15 @@ export class Consumers {
   }
 
   /** Closes idle instances. */
-  expire(): void {
+  async expire(): Promise<void> {
+    const closing: Promise<unknown>[] = [];
     const nowMs = this.#clock.monotonicMs();
     for (const [key, consumer] of this.#consumers) {
       if (consumer.isBusy || nowMs - consumer.usedAtMs < this.#idleMsMax) continue;
       this.#consumers.delete(key);
-      void consumer.close(false);
+      closing.push(consumer.close(false));
     }
+    await Promise.all(closing);
   }
 
   /** Closes all instances, waiting a bounded time for them to leave their groups. */

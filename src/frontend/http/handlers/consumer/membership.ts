@@ -68,7 +68,7 @@ export class Membership {
 
   constructor(options: MembershipOptions) {
     this.#options = options;
-    void this.#run();
+    this.#options.context.boundary.watch(this.#run());
   }
 
   get identity(): Identity {

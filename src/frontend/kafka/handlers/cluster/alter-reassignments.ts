@@ -32,6 +32,7 @@ export const alterReassignments: Handler<typeof alterReassignmentsApi> = (
   const refused = allowReplicationFactorChange ? new Set<Partition>() : resized(context, topics);
   const timeoutMs = clientWaitMs(request.timeoutMs);
   onControlResult(
+    context,
     context.control({ kind: 'movePartitions', topics: movesOf(topics, refused) }, timeoutMs),
     (results) => {
       const responses = byTopic(topics, refused, results);

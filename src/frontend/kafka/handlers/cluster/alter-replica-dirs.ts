@@ -27,17 +27,19 @@ export const alterReplicaDirs: Handler<typeof alterReplicaDirsApi> = (
         (path, name, index) => codeOfReplica(context, name, index) ?? codeIn(path),
       ),
     });
-  context.logDir().then(
-    (own) => {
-      const ownPaths = new Set(
-        dirs.map(({ path }) => path).filter((path) => resolve(path) === own.path),
-      );
-      reply((path) => kafkaCode(ownPaths.has(path) ? 'NONE' : 'LOG_DIR_NOT_FOUND'));
-    },
-    (error: unknown) => {
-      if (!(error instanceof LograftError)) throw error;
-      reply(() => kafkaCode('KAFKA_STORAGE_ERROR'));
-    },
+  context.boundary.watch(
+    context.logDir().then(
+      (own) => {
+        const ownPaths = new Set(
+          dirs.map(({ path }) => path).filter((path) => resolve(path) === own.path),
+        );
+        reply((path) => kafkaCode(ownPaths.has(path) ? 'NONE' : 'LOG_DIR_NOT_FOUND'));
+      },
+      (error: unknown) => {
+        if (!(error instanceof LograftError)) throw error;
+        reply(() => kafkaCode('KAFKA_STORAGE_ERROR'));
+      },
+    ),
   );
 };
 

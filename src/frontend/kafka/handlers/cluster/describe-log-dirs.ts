@@ -21,23 +21,25 @@ export const describeLogDirs: Handler<typeof describeLogDirsApi> = (
   if (!context.access.authorize('DESCRIBE', 'CLUSTER')) {
     return respond({ ...CLUSTER_DENIED, results: [] });
   }
-  context.logDir().then(
-    ({ path, totalBytes, usableBytes, replicas }) => {
-      const topics = topicsOf(replicas.filter(wanted(request.topics)));
-      const result = {
-        errorCode: kafkaCode('NONE'),
-        logDir: path,
-        topics,
-        totalBytes,
-        usableBytes,
-      };
-      respond({ errorCode: kafkaCode('NONE'), results: [result] });
-    },
-    (error: unknown) => {
-      if (!(error instanceof LograftError)) throw error;
-      const failed = { errorCode: kafkaCode('KAFKA_STORAGE_ERROR'), logDir: '', topics: [] };
-      respond({ errorCode: kafkaCode('NONE'), results: [failed] });
-    },
+  context.boundary.watch(
+    context.logDir().then(
+      ({ path, totalBytes, usableBytes, replicas }) => {
+        const topics = topicsOf(replicas.filter(wanted(request.topics)));
+        const result = {
+          errorCode: kafkaCode('NONE'),
+          logDir: path,
+          topics,
+          totalBytes,
+          usableBytes,
+        };
+        respond({ errorCode: kafkaCode('NONE'), results: [result] });
+      },
+      (error: unknown) => {
+        if (!(error instanceof LograftError)) throw error;
+        const failed = { errorCode: kafkaCode('KAFKA_STORAGE_ERROR'), logDir: '', topics: [] };
+        respond({ errorCode: kafkaCode('NONE'), results: [failed] });
+      },
+    ),
   );
 };
 

@@ -51,6 +51,7 @@ export const describeQuorum: Handler<typeof describeQuorumApi> = (
   );
   if (!includesMetadata) return reply(null);
   onControlResult(
+    context,
     context.control({ kind: 'describeQuorum' }, TIMEOUT_MS),
     (status) => reply(describe(status), nodesOf(context.image(), status)),
     (errorCode, errorMessage) => respond({ errorCode, errorMessage, topics: [] }),

@@ -7,9 +7,11 @@ import type { Handler } from '../../handler.js';
 import { AccessDenied } from '../../../../service/access/access.js';
 
 export const lograftStatus: Handler<typeof lograftStatusApi> = (context, _r, _info, respond) => {
-  context.status().then(
-    (json) => respond({ errorCode: kafkaCode('NONE'), json }),
-    (error: unknown) => respond(failure(error)),
+  context.boundary.watch(
+    context.status().then(
+      (json) => respond({ errorCode: kafkaCode('NONE'), json }),
+      (error: unknown) => respond(failure(error)),
+    ),
   );
 };
 
@@ -19,9 +21,11 @@ export const lograftAdmin: Handler<typeof lograftAdminApi> = (context, request, 
     respond(failure(new LograftError('INVALID_REQUEST', 'expected a JSON object with an op')));
     return;
   }
-  context.admin(command).then(
-    (json) => respond({ errorCode: kafkaCode('NONE'), json }),
-    (error: unknown) => respond(failure(error)),
+  context.boundary.watch(
+    context.admin(command).then(
+      (json) => respond({ errorCode: kafkaCode('NONE'), json }),
+      (error: unknown) => respond(failure(error)),
+    ),
   );
 };
 

@@ -12,6 +12,7 @@ export const unregisterBroker: Handler<typeof unregisterBrokerApi> = (
   respond,
 ) => {
   onControlResult(
+    context,
     context.control({ kind: 'unregisterBroker', nodeId }, CLIENT_WAIT_MS_MAX),
     ({ error, message }) =>
       respond({ errorCode: kafkaCode(error ?? 'NONE'), errorMessage: message }),

@@ -48,7 +48,7 @@ export function alterResources(
   if (ofTopics.length > 0) {
     const topics = ofTopics.map((alteration) => topicChanges(context, alteration));
     const operation = { kind: 'alterConfigs', topics, isValidateOnly } as const;
-    collect(ofTopics, context.control(operation, ALTER_MS_MAX), add);
+    collect(context, ofTopics, context.control(operation, ALTER_MS_MAX), add);
   }
   if (others.length > 0) {
     const resources = others.map(({ resourceType, resourceName: name, changes, isReplacement }) => {
@@ -56,7 +56,7 @@ export function alterResources(
       return { type, name, changes, isReplacement } as const;
     });
     const operation = { kind: 'alterDynamicConfigs', resources, isValidateOnly } as const;
-    collect(others, context.control(operation, ALTER_MS_MAX), add);
+    collect(context, others, context.control(operation, ALTER_MS_MAX), add);
   }
 }
 
@@ -86,11 +86,13 @@ function topicChanges(context: ShardService, { resourceName, changes, isReplacem
 }
 
 function collect(
+  context: ShardService,
   alterations: readonly Alteration[],
   call: Promise<{ readonly value: readonly Outcome[] }>,
   add: (result: Result) => void,
 ): void {
   onControlResult(
+    context,
     call,
     (outcomes) => {
       for (const [i, { error, message }] of outcomes.entries()) {

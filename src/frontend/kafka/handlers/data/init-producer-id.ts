@@ -31,12 +31,14 @@ export const initProducerId: Handler<typeof initProducerIdApi> = (
     });
     return;
   }
-  context.nextProducerId().then(
-    (fresh) => respond({ errorCode: kafkaCode('NONE'), producerId: fresh, producerEpoch: 0 }),
-    (error: unknown) => {
-      if (!(error instanceof LograftError)) throw error;
-      const name = error instanceof AccessDenied ? error.error : 'COORDINATOR_LOAD_IN_PROGRESS';
-      respond({ errorCode: kafkaCode(name), ...NO_PRODUCER });
-    },
+  context.boundary.watch(
+    context.nextProducerId().then(
+      (fresh) => respond({ errorCode: kafkaCode('NONE'), producerId: fresh, producerEpoch: 0 }),
+      (error: unknown) => {
+        if (!(error instanceof LograftError)) throw error;
+        const name = error instanceof AccessDenied ? error.error : 'COORDINATOR_LOAD_IN_PROGRESS';
+        respond({ errorCode: kafkaCode(name), ...NO_PRODUCER });
+      },
+    ),
   );
 };

@@ -36,11 +36,13 @@ export const findCoordinator: Handler<typeof findCoordinatorApi> = (
   respond,
 ) => {
   const keys = info.apiVersion >= 4 ? request.coordinatorKeys : [request.key];
-  void ensureTopic(context, request.keyType, keys).then(() => {
-    const coordinators = keys.map((key) => ({ key, ...find(context, request.keyType, key) }));
-    const [first] = coordinators;
-    respond({ ...(first ?? notFound('INVALID_REQUEST', null)), coordinators });
-  });
+  context.boundary.watch(
+    ensureTopic(context, request.keyType, keys).then(() => {
+      const coordinators = keys.map((key) => ({ key, ...find(context, request.keyType, key) }));
+      const [first] = coordinators;
+      respond({ ...(first ?? notFound('INVALID_REQUEST', null)), coordinators });
+    }),
+  );
 };
 
 async function ensureTopic(

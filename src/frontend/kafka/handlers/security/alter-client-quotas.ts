@@ -22,6 +22,7 @@ export const alterClientQuotas: Handler<typeof alterClientQuotasApi> = (
   }));
   const operation = { kind: 'alterQuotas', entries, isValidateOnly: request.validateOnly } as const;
   onControlResult(
+    context,
     context.control<'alterQuotas'>(operation, TIMEOUT_MS),
     (outcomes) =>
       respond({

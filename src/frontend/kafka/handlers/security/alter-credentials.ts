@@ -37,6 +37,7 @@ export const alterCredentials: Handler<typeof alterCredentialsApi> = (
     ...upsertions.map(changeOf),
   ];
   onControlResult(
+    context,
     context.control({ kind: 'alterUsers', changes }, CLIENT_WAIT_MS_MAX),
     (outcomes) => {
       const results = outcomes.map(({ name, error, message }) => ({

@@ -18,6 +18,7 @@ export const createAcls: Handler<typeof createAclsApi> = (context, request, _inf
   );
   const bindings = decoded.filter((binding) => binding !== null);
   onControlResult(
+    context,
     context.control({ kind: 'createAcls', bindings }, CLIENT_WAIT_MS_MAX),
     (outcomes) => {
       let next = 0;

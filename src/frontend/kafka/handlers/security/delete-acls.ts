@@ -22,6 +22,7 @@ export const deleteAcls: Handler<typeof deleteAclsApi> = (context, request, _inf
     return fail(INVALID_ACL_CODE.errorCode, INVALID_ACL_CODE.errorMessage);
   }
   onControlResult(
+    context,
     context.control({ kind: 'deleteAcls', filters }, CLIENT_WAIT_MS_MAX),
     (outcomes) => {
       const filterResults = outcomes.map(({ error, message, deleted }) => ({

@@ -36,9 +36,11 @@ export function deleteShareState(
   context.callGroup('prepareShareDeletion', groupId, { groupId }, (response) => {
     const error = response === null ? 'NOT_COORDINATOR' : response.error;
     if (error !== null) return done(error === 'GROUP_ID_NOT_FOUND' ? OK : status(error));
-    void Promise.all(topics.map((topic) => context.queues.unsubscribe({ topic, name: groupId })))
-      .then(() => OK, statusOf)
-      .then(done);
+    context.boundary.watch(
+      Promise.all(topics.map((topic) => context.queues.unsubscribe({ topic, name: groupId })))
+        .then(() => OK, statusOf)
+        .then(done),
+    );
   });
 }
 

@@ -23,7 +23,7 @@ export const describeShareOffsets: Handler<Api> = (context, request, _info, resp
   // Deduplicated, so that a small request cannot cause a huge response.
   const distinct = new Map(request.groups.map((group) => [group.groupId, group]));
   const described = Array.from(distinct.values(), (group) => describeGroup(context, group));
-  void Promise.all(described).then((groups) => respond({ groups }));
+  context.boundary.watch(Promise.all(described).then((groups) => respond({ groups })));
 };
 
 async function describeGroup(

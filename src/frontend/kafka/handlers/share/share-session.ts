@@ -129,12 +129,14 @@ export class ShareSession {
     const known = this.#creations.get(topicId);
     if (known !== undefined) return known !== null && isTransient(known) ? null : known;
     this.#creations.set(topicId, null);
-    void ensureSubscription(this.#context, this.groupId, name)
-      .then(
-        () => this.#creations.delete(topicId),
-        (error) => this.#creations.set(topicId, statusOf(error)),
-      )
-      .then(this.wake);
+    this.#context.boundary.watch(
+      ensureSubscription(this.#context, this.groupId, name)
+        .then(
+          () => this.#creations.delete(topicId),
+          (error) => this.#creations.set(topicId, statusOf(error)),
+        )
+        .then(this.wake),
+    );
     return null;
   }
 }

@@ -18,6 +18,7 @@ export const createPartitions: Handler<typeof createPartitionsApi> = (
   }));
   const timeoutMs = clientWaitMs(request.timeoutMs);
   onControlResult(
+    context,
     context.control(
       { kind: 'createPartitions', topics, isValidateOnly: request.validateOnly },
       timeoutMs,

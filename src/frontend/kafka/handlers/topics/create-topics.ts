@@ -28,6 +28,7 @@ export const createTopics: Handler<typeof createTopicsApi> = (context, request, 
   }
   const timeoutMs = clientWaitMs(request.timeoutMs);
   onControlResult(
+    context,
     context.control(
       { kind: 'createTopics', topics, isValidateOnly: request.validateOnly },
       timeoutMs,

@@ -24,6 +24,7 @@ export const deleteTopics: Handler<typeof deleteTopicsApi> = (context, request, 
   }
   const timeoutMs = clientWaitMs(request.timeoutMs);
   onControlResult(
+    context,
     context.control({ kind: 'deleteTopics', topics }, timeoutMs),
     (results) => {
       const responses = results.map(({ name, topicId, error, message }) => ({

@@ -66,8 +66,10 @@ function respondWithTopics(
     respond(describe(context, request, topics));
   };
   if (mayCreate) {
-    void autoCreate(context, missing).then((refused) =>
-      whenLeadersKnown(context, visible, () => reply(refused)),
+    context.boundary.watch(
+      autoCreate(context, missing).then((refused) =>
+        whenLeadersKnown(context, visible, () => reply(refused)),
+      ),
     );
   } else {
     whenLeadersKnown(context, visible, () => reply(NO_CREATE_ERRORS));

@@ -20,17 +20,19 @@ export const addOffsetsToTxn: Handler<typeof addOffsetsToTxnApi> = (
     return respond({ errorCode: kafkaCode('GROUP_AUTHORIZATION_FAILED') });
   }
   // Clients look for the group coordinator only after this request.
-  void context.ensureOffsetsTopic().then(() => {
-    const { topics } = context.image();
-    const topic = topics.get(OFFSETS_TOPIC);
-    const key = coordinatorOf(topics, groupId);
-    if (topic === undefined || key === null) {
-      return respond({ errorCode: kafkaCode('COORDINATOR_NOT_AVAILABLE') });
-    }
-    const partitions = [transactionPartition(topic, key.partition)];
-    const call = { transactionalId, producerId, producerEpoch, partitions, isVerifyOnly: false };
-    context.callTransaction('add', call, (result) => {
-      respond(producerResponse(result, info.apiVersion >= FENCED_SINCE));
-    });
-  });
+  context.boundary.watch(
+    context.ensureOffsetsTopic().then(() => {
+      const { topics } = context.image();
+      const topic = topics.get(OFFSETS_TOPIC);
+      const key = coordinatorOf(topics, groupId);
+      if (topic === undefined || key === null) {
+        return respond({ errorCode: kafkaCode('COORDINATOR_NOT_AVAILABLE') });
+      }
+      const partitions = [transactionPartition(topic, key.partition)];
+      const call = { transactionalId, producerId, producerEpoch, partitions, isVerifyOnly: false };
+      context.callTransaction('add', call, (result) => {
+        respond(producerResponse(result, info.apiVersion >= FENCED_SINCE));
+      });
+    }),
+  );
 };

@@ -31,7 +31,10 @@ export const listTransactions: Handler<typeof listTransactionsApi> = (
   context.listTransactions({ states, producerIds, olderThanMs: durationFilter }, (result) => {
     if (typeof result === 'string' || pattern === '') finish(result);
     // The import fails if an upgrade has replaced this node's files.
-    else matching(context, result, pattern).then(finish, () => finish('COORDINATOR_NOT_AVAILABLE'));
+    else
+      context.boundary.watch(
+        matching(context, result, pattern).then(finish, () => finish('COORDINATOR_NOT_AVAILABLE')),
+      );
   });
 };
 
