@@ -103,7 +103,9 @@ const http: Open = async (cluster, nodeIndex) => {
 const amqp: Open = async (cluster, nodeIndex) => {
   const url = `amqp://${cluster.brokersOf('amqp')[nodeIndex]}`;
   const connection = await connectAmqp(url, { noDelay: true });
-  const channel = await connection.createConfirmChannel();
+  // The pending call rejects with the same error.
+  connection.on('error', () => undefined);
+  const channel = (await connection.createConfirmChannel()).on('error', () => undefined);
   return {
     async write(queue, message) {
       await channel.assertQueue(queue);
@@ -134,12 +136,14 @@ const rocketmq: Open = async (cluster, nodeIndex) => {
   const client = new RocketMqClient(cluster.brokersOf('rocketmq')[nodeIndex] as string);
   return {
     write: (topic, { body, key, headers }) => client.send(topic, body, { ...headers, KEYS: key }),
-    read: (topic, count) =>
-      waitFor(`the messages of ${topic}`, async () => {
-        const { messages } = await client.pull(topic, 0);
-        const read = messages.map((it) => messageOf(it.bytes, it.properties, 'KEYS'));
+    read: (topic, count) => {
+      const read: Message[] = [];
+      return waitFor(`the messages of ${topic}`, async () => {
+        const { messages } = await client.pull(topic, read.length);
+        read.push(...messages.map((it) => messageOf(it.bytes, it.properties, 'KEYS')));
         return read.length >= count && read;
-      }),
+      });
+    },
     close: () => client.close(),
   };
 };
@@ -193,14 +197,21 @@ export async function openMqtt(cluster: TestCluster, nodeIndex: number) {
 
 const mqtt: Open = async (cluster, nodeIndex) => {
   const { client, received } = await openMqtt(cluster, nodeIndex);
+  client.setMaxListeners(0);
   return {
     write: (queue, message) => {
       const properties = { userProperties: headersWithKey(message) };
-      return client.publishAsync(`$queue/${queue}`, message.body, { qos: 1, properties });
+      return new Promise((resolve, reject) => {
+        // mqtt.js would keep the message for a reconnect.
+        client.once('close', () => reject(new Error('disconnected'))).once('error', reject);
+        client
+          .publishAsync(`$queue/${queue}`, message.body, { qos: 1, properties })
+          .then(resolve, reject);
+      });
     },
     read: (queue, count) =>
       client.subscribeAsync(`$queue/${queue}`, { qos: 1 }).then(() => received(count)),
-    close: () => client.endAsync(),
+    close: () => client.endAsync(true),
   };
 };
 
