@@ -443,16 +443,16 @@ export class Replica {
    * false if there is no such target.
    */
   transferLeadership(to?: NodeId, mayLead: (nodeId: NodeId) => boolean = () => true): boolean {
-try {
-    if (this.role !== 'leader') return false;
-    if (to !== undefined && this.#options.lowDisks?.has(to) === true) return false;
-    const successor = to ?? this.#transferTargets.best(this.#raft.followers(), mayLead);
-    if (successor === null || !this.#raft.transferTo(successor)) return false;
-    this.#markDirty();
-    return true;
-} catch (error) {
-throw failStop(error);
-}
+    try {
+      if (this.role !== 'leader') return false;
+      if (to !== undefined && this.#options.lowDisks?.has(to) === true) return false;
+      const successor = to ?? this.#transferTargets.best(this.#raft.followers(), mayLead);
+      if (successor === null || !this.#raft.transferTo(successor)) return false;
+      this.#markDirty();
+      return true;
+    } catch (error) {
+      throw failStop(error);
+    }
   }
 
   /** The disk has free space again, so the replica may campaign at once. */

@@ -117,7 +117,9 @@ export class SharedSubscriptions {
     const inFlight = Array.from(this.#inFlight.values(), ({ subscription }) => subscription);
     for (const subscription of new Set([...this.#subscriptions.values(), ...inFlight])) {
       const isSubscribed = this.#subscriptions.has(subscription.options.pattern);
-      void this.#close(subscription, isSessionEnding || !isSubscribed);
+      this.#client.service.boundary.watch(
+        this.#close(subscription, isSessionEnding || !isSubscribed),
+      );
     }
     await Promise.all(this.#closing);
   }

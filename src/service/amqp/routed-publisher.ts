@@ -149,7 +149,7 @@ export class RoutedPublisher {
             finish();
             return true;
           };
-          void turnsOf(this.#backend).run(run);
+          this.#session.boundary.watch(turnsOf(this.#backend).run(run));
         }
         finish();
       }),

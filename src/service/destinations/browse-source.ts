@@ -132,13 +132,13 @@ export class BrowseSource implements Source {
     if (this.#selector === null) return items;
     const selected: Item[] = [];
     try {
-for (const item of items) {
-      if (await this.#selector(item.record, () => this.#isClosed)) selected.push(item);
+      for (const item of items) {
+        if (await this.#selector(item.record, () => this.#isClosed)) selected.push(item);
+      }
+    } catch (error) {
+      this.#sink.boundary.report('consumer', error);
+      throw selectorFailed();
     }
-} catch (error) {
-this.#sink.boundary.report('consumer', error);
-throw selectorFailed();
-}
     return selected;
   }
 

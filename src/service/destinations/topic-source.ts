@@ -144,11 +144,11 @@ export class TopicSource implements Source {
 
   #offer(record: TopicMessage): void {
     let isWanted: boolean | Promise<boolean>;
-try {
-isWanted = this.#interest.isWanted(record, this.#isCancelled);
-} catch (error) {
-return this.#onSelectorError(error);
-}
+    try {
+      isWanted = this.#interest.isWanted(record, this.#isCancelled);
+    } catch (error) {
+      return this.#onSelectorError(error);
+    }
     if (isWanted === true) this.#deliver(record);
     else if (isWanted !== false) this.#sink.boundary.watch(this.#awaitSelector(record, isWanted));
   }
@@ -157,16 +157,16 @@ return this.#onSelectorError(error);
     this.#isSelecting = true;
     this.#update();
     const isWanted = await verdict.catch((error) => this.#onSelectorError(error));
-      // A pull that has timed out meanwhile must not get the record.
-      while (isWanted && !this.#hasCredit && !this.#isClosed) {
-        await new Promise<void>((resolve) => {
-          this.#onUpdate = resolve;
-        });
-      }
-      this.#isSelecting = false;
-      if (isWanted && !this.#isClosed) this.#deliver(record);
-      else this.#update();
+    // A pull that has timed out meanwhile must not get the record.
+    while (isWanted && !this.#hasCredit && !this.#isClosed) {
+      await new Promise<void>((resolve) => {
+        this.#onUpdate = resolve;
+      });
     }
+    this.#isSelecting = false;
+    if (isWanted && !this.#isClosed) this.#deliver(record);
+    else this.#update();
+  }
 
   #onSelectorError(error: unknown): void {
     this.#sink.boundary.report('consumer', error);

@@ -185,9 +185,11 @@ export class MqttSession implements SenderSession {
     if (this.#earlierWills === null) {
       this.#earlierWills = this.#owner.waitForEarlierWills(this.#link.ref);
       // The callers handle a rejection.
-      void Promise.allSettled([this.#earlierWills]).then(([{ status }]) => {
-        this.#hasEarlierWill = status === 'rejected';
-      });
+      this.boundary.watch(
+        Promise.allSettled([this.#earlierWills]).then(([{ status }]) => {
+          this.#hasEarlierWill = status === 'rejected';
+        }),
+      );
     }
     return this.#earlierWills;
   }

@@ -31,11 +31,11 @@ export function classify(
       if (budget.left <= 0 && records.size > 0) break;
       const record = recordAt(offset);
       let label: number | null;
-try {
-label = record === null ? NO_LABEL : compileClassifier(classifier)(record, budget);
-} catch (error) {
-label = onError(error);
-}
+      try {
+        label = record === null ? NO_LABEL : compileClassifier(classifier)(record, budget);
+      } catch (error) {
+        label = onError(error);
+      }
       if (label === null) break;
       labels.push(label);
       budget.left -= MESSAGE_WORK + (record === null ? 0 : readStepsOf(record.headers));

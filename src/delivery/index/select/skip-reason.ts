@@ -38,11 +38,11 @@ export function skipReasons(log: IndexedLog, policy: DeliveryPolicy): (entry: En
 }
 
 function apply(filter: RecordFilter, ...args: Parameters<RecordFilter>): boolean | null {
-try {
-return filter(...args);
-} catch (cause) {
-throw new FilterFailure('a filter has thrown', { cause });
-}
+  try {
+    return filter(...args);
+  } catch (cause) {
+    throw new FilterFailure('a filter has thrown', { cause });
+  }
 }
 
 function filterOf(policy: DeliveryPolicy): RecordFilter | null {
