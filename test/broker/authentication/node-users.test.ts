@@ -13,6 +13,7 @@ import { failure, type LoginResult } from '#src/security/sasl/login.js';
 import { createCredential } from '#src/security/sasl/scram.js';
 import type { ShardService } from '#src/service/service.js';
 import { request } from '../../frontend/kafka/raw-socket.js';
+import { failingBoundary } from '../../support/failing-boundary.js';
 
 const credentials = { 'SCRAM-SHA-512': await createCredential('SCRAM-SHA-512', 'secret') };
 
@@ -41,7 +42,12 @@ function emptyNode() {
     image = { ...image, clusterSecret: secret };
   };
   return {
-    service: { clock, authenticator, session } as unknown as ShardService,
+    service: {
+      clock,
+      authenticator,
+      session,
+      boundary: failingBoundary(),
+    } as unknown as ShardService,
     loadWithoutAdmin,
   };
 }

@@ -4,11 +4,10 @@ import Fastify from 'fastify';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { addRoutes } from '#src/frontend/http/app.js';
-import { systemClock } from '#src/base/clock.js';
-import { ErrorBoundary } from '#src/observability/error-boundary.js';
 import { TestCluster } from '../../support/cluster.js';
 import { HttpClient } from './http-client.js';
 import { type Document, responseChecker } from './response-schemas.js';
+import { failingBoundary } from '../../support/failing-boundary.js';
 
 const METHODS = new Set(['get', 'post', 'put', 'patch', 'delete']);
 
@@ -21,7 +20,7 @@ async function appOf(): Promise<{ routes: string[]; document: Document }> {
   app.addHook('onRoute', ({ method, url }) => {
     for (const name of [method].flat()) if (name !== 'HEAD') routes.push(`${name} ${url}`);
   });
-  await addRoutes(app, '1.2.3', new ErrorBoundary({ clock: systemClock, reportError: () => {} }));
+  await addRoutes(app, '1.2.3', failingBoundary());
   const { body } = await app.inject({ url: '/openapi.json' });
   await app.close();
   return { routes, document: JSON.parse(body) as Document };

@@ -5,6 +5,7 @@ import * as assert from 'uvu/assert';
 import { systemClock } from '#src/base/clock.js';
 import type { LeaseRun } from '#src/delivery/dispatcher-calls.js';
 import { PartitionLeases } from '#src/service/delivery/partition-leases.js';
+import { failingBoundary } from '../../support/failing-boundary.js';
 
 const ACK = { kind: 'ack' } as const;
 const REQUEST = { countMax: 9, bytesMax: 9, leaseMs: null, waitMs: 9 };
@@ -23,6 +24,7 @@ async function setUp() {
   };
   const subscriber = {
     backend: { clock: systemClock },
+    boundary: failingBoundary(),
     thread: { call, ticker: new Set() },
     target: () => ({}),
     process: () => ({}),

@@ -3,9 +3,8 @@ import Fastify from 'fastify';
 import type { RouteRule } from '#src/frontend/http/access/route-rule.js';
 import { addRoutes } from '#src/frontend/http/app.js';
 import { V2_JSON_TYPE } from '#src/frontend/http/rest-format.js';
-import { systemClock } from '#src/base/clock.js';
-import { ErrorBoundary } from '#src/observability/error-boundary.js';
 import type { CallOptions } from './secured-http.js';
+import { failingBoundary } from '../../../support/failing-boundary.js';
 
 /** By the equivalent Kafka API. The first match counts, and HEAD counts as GET. */
 const EXPECTED: readonly (readonly [RegExp, string])[] = [
@@ -73,7 +72,7 @@ export async function registeredRoutes(): Promise<Map<string, RouteRule | undefi
   app.addHook('onRoute', ({ method, url, schema }) => {
     routes.set(`${method} ${url}`, schema?.access);
   });
-  await addRoutes(app, '1.2.3', new ErrorBoundary({ clock: systemClock, reportError: () => {} }));
+  await addRoutes(app, '1.2.3', failingBoundary());
   await app.ready();
   await app.close();
   return routes;

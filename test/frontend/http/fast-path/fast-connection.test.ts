@@ -1,16 +1,19 @@
 /** Stall detection and closing of fast path connections. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { systemClock } from '#src/base/clock.js';
 import { HTTP_STREAM_STALL_MS_MAX } from '#src/base/limits.js';
 import { FastConnection } from '#src/frontend/http/fast-path/fast-connection.js';
 import type { SocketLayer } from '#src/native/sockets.js';
 import { sleep, waitFor } from '../../../support/wait-for.js';
 import type { ShardService } from '#src/service/service.js';
 
+const SERVICE = { clock: systemClock } as ShardService;
+
 function connection(): { readonly one: FastConnection; readonly queue: { bytes: number } } {
   const queue = { bytes: 0 };
   const sockets: Partial<SocketLayer> = { outboundBytes: () => queue.bytes };
-  return { one: new FastConnection(1, sockets as SocketLayer, {} as ShardService, 0), queue };
+  return { one: new FastConnection(1, sockets as SocketLayer, SERVICE, 0), queue };
 }
 
 test('a slow client is not stalled', () => {
@@ -43,7 +46,7 @@ test('closing waits for a pending response until the client disconnects', async 
     return 1_000;
   };
   const sockets: Partial<SocketLayer> = { outboundBytes };
-  const one = new FastConnection(1, sockets as SocketLayer, {} as ShardService, 0);
+  const one = new FastConnection(1, sockets as SocketLayer, SERVICE, 0);
   one.closeWhenFlushed();
   await waitFor('another look', () => looks > 2, { everyMs: 1 });
   one.isDisconnected = true;

@@ -16,6 +16,7 @@ import { encodeAssignment } from '#src/protocol/kafka/consumer-protocol.js';
 import { encodeBatch } from '#src/records/batch.js';
 import { waitFor } from '../../../support/wait-for.js';
 import { NO_QUOTA } from '../../../support/no-quota.js';
+import { failingBoundary } from '../../../support/failing-boundary.js';
 
 const NEW = {
   groupId: 'g',
@@ -74,6 +75,7 @@ class World {
       sent: () => {},
       ensureOffsetsTopic: async () => {},
       session: { principal: 'User:ada' } as HttpContext['session'],
+      boundary: failingBoundary(),
       access: ALLOW_ALL as unknown as HttpContext['access'],
       settings: {} as HttpContext['settings'],
       image: () => {
