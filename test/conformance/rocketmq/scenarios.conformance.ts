@@ -12,7 +12,8 @@ import { missingCommand, testWith } from '../../support/requires.js';
 import { tempDir } from '../../support/temp-dir.js';
 import { LIGHT_JVM, missingTools } from '../jvm.js';
 import { JAVA_CLIENTS, java, selected, type Target } from './clients.js';
-import { scenarios, startLograft, testScenarios } from './scenarios.js';
+import { EXPECTED } from './expected.js';
+import { startLograft, testScenarios } from './scenarios.js';
 
 type Launcher = {
   launchRocketmq(layout: object): Promise<{ ready: Promise<void>; stop(): Promise<void> }>;
@@ -26,6 +27,7 @@ const ROCKETMQ_SETTINGS = {
   maxHashSlotNum: 10_000,
   maxIndexNum: 40_000,
 };
+const scenarios = selected('SCENARIOS', Object.keys(EXPECTED));
 
 async function startRocketmq(): Promise<string[]> {
   const file = new URL('../../../bench/peers/rocketmq.js', import.meta.url);
@@ -45,8 +47,9 @@ async function startRocketmq(): Promise<string[]> {
 }
 
 const targets: Target[] = [];
-for (const broker of missingTools === null ? selected('BROKERS', ['lograft', 'rocketmq']) : []) {
-  const nameServers = await (broker === 'lograft' ? startLograft() : startRocketmq());
+for (const broker of selected('BROKERS', ['lograft', 'rocketmq'])) {
+  const start = broker === 'lograft' ? startLograft : startRocketmq;
+  const nameServers = missingTools === null ? await start() : [];
   targets.push({ broker, nameServers, scenarios });
 }
 

@@ -3,10 +3,8 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { TestCluster } from '../../support/cluster.js';
 import { javaTest, type Observations } from '../jvm.js';
-import { nameServersOf, runScenarios, selected, type Target } from './clients.js';
+import { nameServersOf, runScenarios, type Target } from './clients.js';
 import { EXPECTED, ON_ROCKETMQ } from './expected.js';
-
-export const scenarios = selected('SCENARIOS', Object.keys(EXPECTED));
 
 export async function startLograft(): Promise<string[]> {
   const cluster = await TestCluster.start();
@@ -14,12 +12,12 @@ export async function startLograft(): Promise<string[]> {
   return nameServersOf(cluster);
 }
 
-/** Adds a test for each scenario. */
+/** Adds a test for each scenario. All targets must have the same scenarios. */
 export function testScenarios(version: string, targets: readonly Target[]): void {
   const onEachBroker = <T>(result: (broker: string) => T): Record<string, T> =>
     Object.fromEntries(targets.map(({ broker }) => [broker, result(broker)]));
   let run: Promise<Observations> | undefined;
-  for (const scenario of scenarios) {
+  for (const scenario of new Set(targets.flatMap(({ scenarios }) => scenarios))) {
     javaTest(`client ${version}: ${scenario}`, async () => {
       run ??= runScenarios(version, targets);
       const observed = await run;
