@@ -20,7 +20,6 @@ const EXEMPT: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'src/config/security-schema.ts': { '^(?!-----': OPERATOR_ONLY, '^User:(?!': OPERATOR_ONLY },
   'src/service/definitions/pattern-branches.ts': {
     '^(\\^?)': 'its input has at most 1,000 characters, and the import has a time limit',
-    '(?<!\\\\)\\.': 'it has no repetition',
   },
 };
 
@@ -52,7 +51,7 @@ async function problemOf({ pattern, flags }: Expression): Promise<string | null>
 
 test('the check finds every expression, and refuses slow and unprovable ones', async () => {
   const source = `const a = \`\${/^\\s*[^;]*x/.test(b)}\`, c = 4 / 2 / 1;
-    f({ pattern: '^(a+)+$' }, /a(?=b)/, /^a+b/i);`;
+    f({ pattern: '^(a+)+$' }, /a+(?=b)/, /^a+b/i);`;
   const problems = await Promise.all(expressionsOf('x.ts', source).map(problemOf));
   assert.equal(
     problems.map((problem) => problem?.replace(/ \(.*/, '')),

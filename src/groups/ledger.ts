@@ -62,13 +62,12 @@ export class Ledger {
   }
 
   /** Every group with a record or an offset. */
-  groupIds(): Set<string> {
-    return new Set([
-      ...this.#groups.keys(),
-      ...this.consumers.groupIds(),
-      ...this.offsets.groupIds(),
-      ...this.pending.liveGroupIds(),
-    ]);
+  groupIds(): string[] {
+    const ids = new LongKeyMap<null>();
+    const { consumers, offsets, pending } = this;
+    const lists = [this.#groups.keys(), consumers.groupIds(), offsets.groupIds()];
+    for (const list of [...lists, pending.liveGroupIds()]) for (const id of list) ids.set(id, null);
+    return [...ids.keys()];
   }
 
   /** Ignores unknown record types. Throws CORRUPT if a known type does not parse. */
