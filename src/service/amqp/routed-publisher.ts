@@ -149,7 +149,8 @@ export class RoutedPublisher {
             finish();
             return true;
           };
-          this.#session.boundary.watch(turnsOf(this.#backend).run(run));
+          const routing = turnsOf(this.#backend).run(run);
+          if (routing instanceof Promise) this.#session.boundary.watch(routing);
         }
         finish();
       }),
