@@ -4,6 +4,7 @@
  * raised a second time outside the call stack, so no `catch` of a caller can swallow it.
  */
 import type { TimerClock } from './clock.js';
+import { guardWith } from './guard.js';
 
 const fatalErrors = new WeakSet<Error>();
 
@@ -28,13 +29,7 @@ export function isFatal(error: unknown): boolean {
 
 /** A clock that passes the exceptions of its callbacks to `onError`. */
 export function catchingClock(clock: TimerClock, onError: (error: unknown) => void): TimerClock {
-  const catching = (run: () => void) => (): void => {
-    try {
-      run();
-    } catch (error) {
-      onError(error);
-    }
-  };
+  const catching = guardWith(onError);
   return {
     monotonicMs: () => clock.monotonicMs(),
     wallMs: () => clock.wallMs(),

@@ -20,6 +20,7 @@ import type { WriteBehind } from '../log/disk/write-behind.js';
 import type { SocketHandler, Sockets } from '../native/sockets.js';
 import type { ThreadLogger } from '../observability/logger.js';
 import { LoopMeter } from '../observability/loop-meter.js';
+import type { CoordinatorFault } from '../coordinator/supervision.js';
 import { errorReporter, type ReportError } from '../observability/contained-errors.js';
 import { Repairs } from '../observability/repairs.js';
 import { ShardCounters } from '../observability/shard-counters.js';
@@ -65,6 +66,7 @@ import {
   type NodeState,
   nodeStatus,
   type StartupProgress,
+  unloadedReasons,
   unreadyReasons,
 } from './admin/node-status.js';
 import { ProducerIds } from './metadata/producer-ids.js';
@@ -163,6 +165,8 @@ class Broker implements RunningBroker {
   readonly reportError: ReportError;
   readonly #loop: LoopMeter;
   readonly #repairs: Repairs;
+  /** By shard. */
+  readonly #coordinatorFaults = new Map<number, readonly CoordinatorFault[]>();
   readonly #reportIdentityRepair = (detail: string): void =>
     this.#repairs.record({ what: 'identity', detail });
   readonly #quotaUsage = newUsageMemory();
@@ -558,7 +562,8 @@ class Broker implements RunningBroker {
       control: () => this.#control,
       status: (listener) => this.status(listener),
       isDiskLow: (nodeId) => this.#diskSpace.isLow(nodeId),
-      unready: () => (this.#readiness.isReady ? [] : unreadyReasons(this.#state())),
+      unready: () =>
+        this.#readiness.isReady ? unloadedReasons(this.#faults()) : unreadyReasons(this.#state()),
       send: (to, message, bytes) => this.#links.sendControl(to, message, bytes),
     });
   }
@@ -619,6 +624,7 @@ class Broker implements RunningBroker {
         link.onNotice(name, (payload) => take(payload as MainNotices[N]));
       on('client', (client) => this.#frontEnds.adopt(client));
       on('leadership', (updates) => this.#control?.announceLeaders(updates));
+      on('coordinator-faults', ({ shard, faults }) => this.#coordinatorFaults.set(shard, faults));
       on('reconciled', ({ shard, offset, unopened }) => {
         this.#control?.setReconciled(this.#readiness.shardReconciled(shard, offset, unopened));
         this.#turn.schedule();
@@ -765,6 +771,10 @@ class Broker implements RunningBroker {
     )) as ShardStatus[];
   }
 
+  #faults(): CoordinatorFault[] {
+    return [...this.#coordinatorFaults.values()].flat();
+  }
+
   async status(listener: string): Promise<string> {
     return nodeStatus({
       listener,
@@ -776,6 +786,7 @@ class Broker implements RunningBroker {
       control: this.#control,
       repairs: this.#repairs.newest,
       counters: [this.#counters, ...this.#shards.counters],
+      coordinatorFaults: this.#faults(),
       links: this.#links.status(),
       peerAuthFailures: this.#peerSecurity.failures.unresolved(this.#links.linked()),
       isDiskLow: this.#diskSpace.isLow(this.#config.nodeId),

@@ -220,6 +220,13 @@ const NODE_SETTINGS = {
     { min: 64 * KIB },
     'Maximum rate at which a node copies existing data to new replicas, on top of new writes.',
   ),
+  'coordinator.verify.interval.ms': integer(
+    'ms',
+    0,
+    { min: 0 },
+    'How often each coordinator compares its state with a replay of its log; 0 is never. For ' +
+      'tests and diagnosis: a check blocks its shard while it copies the state.',
+  ),
   'log.scrub.interval.ms': integer(
     'ms',
     DAY_MS,

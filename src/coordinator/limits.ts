@@ -5,8 +5,12 @@ const KiB = 1024;
 /** How long an append waits for a quorum (Kafka's offsets.commit.timeout.ms). */
 export const COMMIT_TIMEOUT_MS = 5_000;
 
-/** Backoff before loading again after a failed read or a failed delta write. */
+/** Backoff before loading again after a failed load or a write that cannot be rolled back. */
 export const LOAD_RETRY_MS = 1_000;
+
+/** The backoff after an exception doubles between these. Other clients wait for it too. */
+export const RELOAD_MS_MIN = 100;
+export const RELOAD_MS_MAX = 5_000;
 
 /** Minimum time between snapshots, which also gives the log start time to advance. */
 export const SNAPSHOT_INTERVAL_MS_MIN = 10_000;

@@ -1,6 +1,6 @@
 /**
- * Replays a partition into an empty state machine in bounded steps, from the log start to the high
- * watermark. A delta state machine is restored from each complete snapshot on the way.
+ * Replays a partition into an empty state machine in bounded steps, from the log start on. A
+ * delta state machine is restored from each complete snapshot on the way.
  */
 import { LograftError } from '../base/errors.js';
 import type { Offset } from '../base/units.js';
@@ -28,6 +28,10 @@ export class Loader<Change> {
   /** In a trimmed log, deltas before the first complete snapshot have no state to apply to. */
   #needsSnapshot: boolean;
   bytesRead = 0;
+  /** The last step could read nothing: the next record is uncommitted or unavailable. */
+  isWaiting = false;
+  /** An exception came from the log, and not from the state machine. */
+  hasReadFailed = false;
 
   constructor(log: CoordinatorLog, machine: StateMachine<Change>) {
     this.#log = log;
@@ -41,21 +45,25 @@ export class Loader<Change> {
     return this.#nextOffset < this.#log.logStartOffset;
   }
 
-  /** Replays about `maxBytes`. Returns true at the high watermark. */
-  step(maxBytes: number): boolean {
-    if (this.#nextOffset < this.#log.highWatermark) this.#read(maxBytes);
-    if (this.#nextOffset < this.#log.highWatermark) return false;
+  /** Replays about `maxBytes`. Returns true at `endOffset`, which must end a batch. */
+  step(endOffset: Offset, maxBytes: number): boolean {
+    const from = this.#nextOffset;
+    if (from < Math.min(endOffset, this.#log.highWatermark)) this.#read(endOffset, maxBytes);
+    this.isWaiting = this.#nextOffset === from && from < endOffset;
+    if (this.#nextOffset < endOffset) return false;
     if (this.#needsSnapshot) {
       throw new LograftError('CORRUPT', 'the trimmed coordinator log has no complete snapshot');
     }
     return true;
   }
 
-  #read(maxBytes: number): void {
+  #read(endOffset: Offset, maxBytes: number): void {
+    this.hasReadFailed = true;
     const bytes = this.#log.read(this.#nextOffset, maxBytes);
+    this.hasReadFailed = false;
     if (bytes === null) return;
     let at = 0;
-    while (at + BATCH_HEADER_BYTES <= bytes.length) {
+    while (this.#nextOffset < endOffset && at + BATCH_HEADER_BYTES <= bytes.length) {
       const header = readBatchHeader(bytes, at, this.#header);
       if (header.sizeBytes < BATCH_HEADER_BYTES || at + header.sizeBytes > bytes.length) break;
       this.#readBatch(bytes, at, header);

@@ -58,6 +58,11 @@ export class Snapshotter<Change> {
     this.#tuning = tuning;
   }
 
+  /** Starts a snapshot whether or not one is due. */
+  startNow(): void {
+    this.#run ??= this.#start();
+  }
+
   step(now: number): void {
     if (this.#run === null && now >= this.#notBefore && this.#isDue()) this.#run = this.#start();
     const run = this.#run;

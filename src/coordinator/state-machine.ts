@@ -4,6 +4,7 @@
  * only the log. A state machine does no I/O and reads time only through its context.
  */
 import type { Deadlines } from '../base/deadlines.js';
+import type { Guard } from '../base/guard.js';
 import type { Offset } from '../base/units.js';
 import type { LogRecord } from '../records/records.js';
 import type { AppendDone, CoordinatorRecord } from './coordinator-log.js';
@@ -25,6 +26,10 @@ export type StateMachineContext<Change> = {
    * first, and respond with that value once confirmed.
    */
   confirm(done: (isConfirmed: boolean) => void): void;
+  /** Discards the instance on an exception. For callbacks given to anything but this context. */
+  readonly guard: Guard;
+  /** Discards the instance for an exception that it has caught itself. */
+  fail(error: unknown, suspendedSubscription?: object): void;
 };
 
 /** Receives the outcome of one appended batch. Not called after the instance is closed. */
@@ -48,6 +53,15 @@ type CommonStateMachine<Change> = {
   /** Approximate size of the state. The runtime compares it with the log to schedule snapshots. */
   readonly liveRecords: number;
   readonly liveBytes: number;
+  /** Memory holds changes that have not been passed to `write`, or whose write is to be repeated. */
+  readonly hasUnwrittenChanges?: boolean;
+  /**
+   * How many records contradicted earlier ones during the load. Version 0.2.0 wrote such records
+   * when it resumed after a pause without its uncommitted writes.
+   */
+  readonly conflictCount?: number;
+  /** The replicated state by key, if equal states can have different snapshots. */
+  describeState?(): ReadonlyMap<string, string>;
   /** Loads one committed record. The arguments are views. Throws CORRUPT if it is malformed. */
   replay(key: Uint8Array | null, value: Uint8Array | null): void;
   encode(change: Change): CoordinatorRecord;
@@ -64,8 +78,8 @@ type CommonStateMachine<Change> = {
 };
 
 /**
- * The last record of each key is its value. A large write is split into batches, and the state
- * machine itself rolls back a batch that fails.
+ * The last record of each key is its value. A large write is split into batches. The state machine
+ * rolls back a batch that the log refuses. If one is appended and then fails, the runtime reloads.
  */
 export type KeyedStateMachine<Change> = CommonStateMachine<Change> & {
   readonly kind: 'keyed';

@@ -9,16 +9,18 @@ import { TIME_STEP_MS_MAX } from './limits.js';
 
 export type CoordinatorClock = Pick<TimerClock, 'monotonicMs' | 'wallMs' | 'after'>;
 
+type TimersClock = Omit<CoordinatorClock, 'wallMs'>;
+
 export class Timers {
   readonly deadlines = new Deadlines(() => this.#arm());
-  readonly #clock: CoordinatorClock;
+  readonly #clock: TimersClock;
   #now: number;
   /** When `#now` last advanced. Null while time is stopped. */
   #lastMs: MonotonicMs | null = null;
   #armed: { readonly at: number; readonly cancel: CancelTimer } | null = null;
   #isExpiring = false;
 
-  constructor(clock: CoordinatorClock, now: number) {
+  constructor(clock: TimersClock, now: number) {
     this.#clock = clock;
     this.#now = now;
   }

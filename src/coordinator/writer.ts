@@ -3,6 +3,7 @@
  * commit. Every write completes exactly once, at the latest when the writer is closed.
  */
 import { assert } from '../base/assert.js';
+import type { Guard } from '../base/guard.js';
 import type { Offset } from '../base/units.js';
 import type { TransactionMarker } from '../partition/access.js';
 import {
@@ -29,11 +30,17 @@ type Batch<Change> = {
   bytes: number;
 };
 
+type WriterEvents = {
+  readonly guard: Guard;
+  /** A write has failed, and cannot be rolled back in memory or may still commit. */
+  readonly onDiverged: () => void;
+};
+
 export class Writer<Change> {
   readonly #log: CoordinatorLog;
   readonly #machine: StateMachine<Change>;
   readonly #tuning: RuntimeTuning;
-  readonly #onDiverged: () => void;
+  readonly #events: WriterEvents;
   readonly #pending = new Set<Write>();
   #last: Write | null = null;
   #closeError: string | null = null;
@@ -41,17 +48,16 @@ export class Writer<Change> {
   logBytes = 0;
   failedWrites = 0;
 
-  /** `onDiverged` reports a failed write that cannot be rolled back in memory. */
   constructor(
     log: CoordinatorLog,
     machine: StateMachine<Change>,
     tuning: RuntimeTuning,
-    onDiverged: () => void,
+    events: WriterEvents,
   ) {
     this.#log = log;
     this.#machine = machine;
     this.#tuning = tuning;
-    this.#onDiverged = onDiverged;
+    this.#events = events;
   }
 
   get isIdle(): boolean {
@@ -110,9 +116,9 @@ export class Writer<Change> {
 
   /** Fails pending and future writes with `error`, and ignores later results from the log. */
   close(error: string): void {
-    this.#closeError = error;
+    this.#closeError ??= error;
     for (const write of this.#pending) {
-      write.error = error;
+      write.error = this.#closeError;
       this.#complete(write);
     }
   }
@@ -142,16 +148,14 @@ export class Writer<Change> {
   }
 
   #append(batch: Batch<Change>, write: Write): void {
-    const { kind, transactions } = this.#machine;
     const { logEndOffset } = this.#log;
-    // Such a batch may supersede the records of a transaction for as long as it is in the log.
-    const followsOpenTransaction = (transactions?.firstOpenOffset ?? Infinity) < logEndOffset;
     const batchDone = this.#machine.apply(batch.changes);
-    this.#log.append(batch.records, (error, baseOffset) => {
+    const appended: AppendDone = (error, baseOffset) => {
       if (this.#closeError !== null) return;
       if (error !== null) {
+        // A refusal is synchronous, so a log that has grown holds this batch.
         const isAppended = this.#log.logEndOffset > logEndOffset;
-        if (kind === 'delta' || (followsOpenTransaction && isAppended)) return this.#diverge(error);
+        if (isAppended || this.#machine.kind === 'delta') return this.#diverge(error);
       }
       if (error === null) this.logBytes += batch.bytes;
       batchDone?.(error === null);
@@ -159,7 +163,8 @@ export class Writer<Change> {
       if (write.baseOffset === -1) write.baseOffset = baseOffset;
       write.batchesLeft -= 1;
       if (write.batchesLeft === 0) this.#complete(write);
-    });
+    };
+    this.#log.append(batch.records, this.#events.guard(appended));
   }
 
   /**
@@ -184,7 +189,7 @@ export class Writer<Change> {
       }
       isAppending = false;
     };
-    append((error, offset) => {
+    const appended: AppendDone = (error, offset) => {
       afterAppend();
       if (this.#closeError !== null) return;
       if (error !== null && onCommitted !== null) return this.#diverge(error);
@@ -192,12 +197,13 @@ export class Writer<Change> {
       write.error = error;
       write.baseOffset = offset;
       this.#complete(write);
-    });
+    };
+    append(this.#events.guard(appended));
     afterAppend();
   }
 
   #diverge(error: string): void {
-    this.#onDiverged();
+    this.#events.onDiverged();
     this.close(error);
   }
 
@@ -205,6 +211,7 @@ export class Writer<Change> {
     if (!this.#pending.delete(write)) return;
     const { error, baseOffset, callbacks } = write;
     if (error !== null) this.failedWrites += 1;
-    for (const done of callbacks.splice(0)) done(error, error === null ? baseOffset : -1);
+    const offset = error === null ? baseOffset : -1;
+    for (const done of callbacks.splice(0)) this.#events.guard(done)(error, offset);
   }
 }

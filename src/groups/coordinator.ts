@@ -85,7 +85,7 @@ export class GroupCoordinator {
 
   /** The state machine, or null unless it is loaded and serving. */
   get active(): GroupStateMachine | null {
-    return this.runtime.state === 'active' ? this.runtime.machine : null;
+    return this.runtime.active;
   }
 
   // --- membership --------------------------------------------------------------------------
@@ -229,8 +229,11 @@ export class GroupCoordinator {
     if (refusal !== null) return done(allPartitions(request, refusal));
     // The member is checked afterwards, because the group may rebalance in the meantime.
     this.#options.log.verifyTransaction(request.producer, (error) => {
-      if (error === null) this.#commit(request, request.producer, done);
-      else done(allPartitions(request, groupErrorOf(error)));
+      if (error !== null) return done(allPartitions(request, groupErrorOf(error)));
+      const unknown = allPartitions(request, 'COORDINATOR_NOT_AVAILABLE');
+      this.runtime.serve(done, unknown, (respond) => {
+        this.#commit(request, request.producer, respond);
+      });
     });
   }
 
@@ -273,7 +276,7 @@ export class GroupCoordinator {
 
   /** Deletes the offsets of these topics. */
   topicsDeleted(names: ReadonlySet<string>): void {
-    this.runtime.machine?.topicsDeleted(names);
+    this.runtime.run((machine) => machine.topicsDeleted(names));
   }
 
   // --- views and administration ------------------------------------------------------------

@@ -104,6 +104,10 @@ export class GroupStateMachine implements KeyedStateMachine<Change> {
     return this.ledger.liveBytes;
   }
 
+  get hasUnwrittenChanges(): boolean {
+    return this.ledger.groupWriter.hasAnyBacklog;
+  }
+
   replay(key: Uint8Array | null, value: Uint8Array | null): void {
     this.ledger.load(key, value);
   }

@@ -222,6 +222,18 @@ const REPLICATION = {
     unit: 'count',
     help: 'Replicas on this node with corrupt batches that are not yet repaired.',
   },
+  lograft_failed_coordinators: {
+    type: 'gauge',
+    labels: [],
+    unit: 'count',
+    help: 'Coordinators that this node leads and cannot load. `lograft doctor` names them.',
+  },
+  lograft_suspended_subscriptions: {
+    type: 'gauge',
+    labels: [],
+    unit: 'count',
+    help: 'Subscription partitions that this node does not serve because they threw repeatedly.',
+  },
   lograft_contained_errors_total: {
     type: 'counter',
     labels: ['domain'],

@@ -11,6 +11,7 @@
  *   metadata   the metadata log or its snapshot, replaced by a new snapshot or a peer's
  *   identity   the directory's identity and initial voters, restored from their copy
  *   prefix     the compacted part of a log, replaced with another replica's
+ *   coordinator  records of a coordinator's log that contradict each other, resolved by its load
  */
 import type { Clock } from '../base/clock.js';
 import type { WallMs } from '../base/units.js';

@@ -52,6 +52,7 @@ export const REPAIR_KINDS = [
   'metadata',
   'identity',
   'prefix',
+  'coordinator',
 ] as const;
 /** Described in `contained-errors.ts`. */
 export const FAILURE_DOMAINS = [

@@ -54,10 +54,12 @@ export class TransactionHost extends CoordinatorHost<Coordinator> {
     done: Respond<TransactionCalls[M][1]>,
   ): void {
     const runtime = this.find(key)?.runtime;
-    const machine: Methods | null = runtime?.machine ?? null;
-    if (machine === null) done('NOT_COORDINATOR');
-    else if (runtime?.state === 'loading') done('COORDINATOR_LOAD_IN_PROGRESS');
-    else machine[method](request, done);
+    if (runtime === undefined) return done('NOT_COORDINATOR');
+    const machine: Methods | null = runtime.active;
+    if (machine === null) return done('COORDINATOR_LOAD_IN_PROGRESS');
+    runtime.serve(done, 'COORDINATOR_NOT_AVAILABLE', (respond) =>
+      machine[method](request, respond),
+    );
   }
 
   list(filter: TransactionFilter): ListedTransaction[] | TransactionError {
@@ -89,7 +91,7 @@ export class TransactionHost extends CoordinatorHost<Coordinator> {
 
   *#transactions(): Generator<[string, Transaction]> {
     for (const { runtime } of this.coordinators()) {
-      if (runtime.state === 'active') yield* runtime.machine?.byId ?? [];
+      yield* runtime.active?.byId ?? [];
     }
   }
 }

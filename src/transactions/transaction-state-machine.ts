@@ -77,7 +77,7 @@ export class TransactionStateMachine implements KeyedStateMachine<Change> {
     this.#held = new HeldRequests(context);
     this.#store = new TransactionStore({
       write: (changes, done) => context.write(changes, done),
-      later: dependencies.later,
+      later: (run) => dependencies.later(context.guard(run)),
       onCommitted: (id, transaction) => {
         if (isPrepared(transaction)) this.#sendMarkers(id, transaction);
       },
@@ -136,6 +136,10 @@ export class TransactionStateMachine implements KeyedStateMachine<Change> {
     return this.#store.bytes;
   }
 
+  get hasUnwrittenChanges(): boolean {
+    return this.#store.hasUnwrittenChanges;
+  }
+
   replay(key: Uint8Array | null, value: Uint8Array | null): void {
     this.#store.load(decodeTransactionKey(key), value === null ? null : decodeTransaction(value));
   }
@@ -189,10 +193,11 @@ export class TransactionStateMachine implements KeyedStateMachine<Change> {
     const current = this.byId.get(id);
     const outcome = transition(current, { nowMs: clock.wallMs(), freshId });
     if (outcome === 'needs-producer-id') {
-      allocateProducerId((allocated) => {
+      const resume = (allocated: number | null): void => {
         if (allocated === null) done('COORDINATOR_LOAD_IN_PROGRESS');
         else this.#run(id, transition, done, allocated);
-      });
+      };
+      allocateProducerId(this.#context.guard(resume));
     } else if (outcome === 'CONCURRENT_TRANSACTIONS') {
       this.#held.hold(id, (error) =>
         error === null ? this.#run(id, transition, done, freshId) : done(error),
@@ -228,11 +233,11 @@ export class TransactionStateMachine implements KeyedStateMachine<Change> {
       },
       partitions: prepared.partitions,
       isCancelled: () => this.#isClosed,
-      done: () => {
+      done: this.#context.guard(() => {
         // The next transaction does not wait for this write: its first record replaces it.
         this.#store.set(id, complete(prepared, clock.wallMs()));
         this.#held.release(id, null);
-      },
+      }),
     });
   }
 

@@ -1,7 +1,7 @@
 /**
  * The transactional ids of one coordinator and their path to the log. Memory runs ahead of the log
- * and is never rolled back, because a write that failed may still commit. Instead the newest state
- * is written again, and nothing acts on a state before it has committed.
+ * and is never rolled back. If the log refuses a write, the newest state is written again, and
+ * nothing acts on a state before it has committed.
  *
  * The changes of one event loop iteration share a write. A record holds the whole state of its id,
  * so intermediate states are skipped. Pure.
@@ -46,6 +46,10 @@ export class TransactionStore {
 
   get bytes(): number {
     return this.#bytes;
+  }
+
+  get hasUnwrittenChanges(): boolean {
+    return this.#next !== null || this.#failed.size > 0;
   }
 
   /** Changes memory only. */

@@ -13,6 +13,8 @@ import { iterateRecords } from '#src/records/records.js';
 import { encodeMarker } from '#src/records/transaction-marker.js';
 import type { AppendDone, CoordinatorLog } from '#src/coordinator/coordinator-log.js';
 
+type Resumable = { onNotLeader(): void; onLeader(epoch: number): void; loadSome(): boolean };
+
 type Waiting = { readonly end: number; readonly baseOffset: number; readonly done: AppendDone };
 
 export class FakePartition {
@@ -29,6 +31,7 @@ export class FakePartition {
   verifyTransaction: CoordinatorLog['verifyTransaction'] = (_, done) => done(null);
   proposals: number[] = [];
   reads = 0;
+  #isTailHidden = false;
   #leader = 0;
   #waiting: Waiting[] = [];
   #questions: (() => void)[] = [];
@@ -58,7 +61,7 @@ export class FakePartition {
         return partition.highWatermark;
       },
       get logEndOffset() {
-        return partition.logEndOffset;
+        return partition.#isTailHidden ? partition.highWatermark : partition.logEndOffset;
       },
       proposeLogStart: (offset) => partition.#proposeLogStart(leaderEpoch, offset),
       confirmLeadership: (done) => {
@@ -66,6 +69,15 @@ export class FakePartition {
         if (partition.isConfirming) partition.confirm();
       },
     };
+  }
+
+  /** Resumes after a pause as version 0.2.0 did: without the uncommitted records, which stay. */
+  resumeWithoutTail(runtime: Resumable): void {
+    runtime.onNotLeader();
+    this.#isTailHidden = true;
+    runtime.onLeader(0);
+    while (!runtime.loadSome());
+    this.#isTailHidden = false;
   }
 
   /** A quorum says who leads, to all who have asked. */

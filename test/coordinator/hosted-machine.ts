@@ -40,6 +40,10 @@ export class HostedMachine<Change, Machine extends StateMachine<Change>> {
     }
   }
 
+  resumeWithoutTail(): void {
+    this.partition.resumeWithoutTail(this.#runtime);
+  }
+
   failOver(keepsUncommitted = false): void {
     this.partition.crash(keepsUncommitted);
     this.#runtime.onNotLeader();

@@ -6,7 +6,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Prng } from '#src/base/prng.js';
 import type { CoordinatorRecord } from '#src/coordinator/coordinator-log.js';
-import { DEFAULT_RUNTIME_TUNING, LOAD_RETRY_MS } from '#src/coordinator/limits.js';
+import { DEFAULT_RUNTIME_TUNING, LOAD_RETRY_MS, RELOAD_MS_MAX } from '#src/coordinator/limits.js';
 import { CoordinatorRuntime } from '#src/coordinator/runtime.js';
 import { encodeChunks } from '#src/coordinator/snapshot-chunks.js';
 import type { DeltaStateMachine, StateMachineContext } from '#src/coordinator/state-machine.js';
@@ -17,6 +17,8 @@ class TextMachine implements DeltaStateMachine<string> {
   readonly liveRecords = 1;
   readonly context: StateMachineContext<string>;
   text = '';
+  tick = (): void => {};
+  close = (): void => {};
 
   constructor(context: StateMachineContext<string>) {
     this.context = context;
@@ -92,6 +94,14 @@ class Harness {
 
   load(): void {
     for (let steps = 0; !this.runtime.loadSome(); steps++) assert.ok(steps < 10_000);
+  }
+
+  /** Returns the list of the exceptions that the runtime contains from now on. */
+  supervise(verifyIntervalMs = 0): string[] {
+    const errors: string[] = [];
+    const onError = (error: unknown) => void errors.push((error as Error).message);
+    this.runtime.supervision = { verifyIntervalMs, onError, onRepaired: () => {} };
+    return errors;
   }
 
   failover(keepsUncommitted = false): string {
@@ -216,6 +226,95 @@ test('the reload waits for a delta that timed out', () => {
   assert.equal([h.runtime.state, h.machine.text], ['active', 'ab']);
 });
 
+test('a leader that resumes in its epoch serves nothing until its last writes are replayed', () => {
+  const h = new Harness('a');
+  h.write('b');
+  h.runtime.onNotLeader();
+  h.runtime.onLeader(1);
+  h.tick(60_000);
+  assert.equal([h.runtime.state, h.runtime.isAwaitingLog], ['loading', true]);
+  h.partition.commit();
+  h.tick();
+  assert.equal([h.runtime.state, h.machine.text], ['active', 'ab']);
+});
+
+function breakState(h: Harness): never {
+  h.machine.text += '?';
+  throw new Error('bug');
+}
+
+const THROWING_STEPS: Record<string, (h: Harness, bug: () => never) => void> = {
+  'a request': (h, bug) => h.runtime.serve(() => {}, null, bug),
+  'a tick': (h, bug) => {
+    h.machine.tick = bug;
+    h.tick();
+  },
+  'a timer': (h, bug) => {
+    const { deadlines } = h.machine.context;
+    deadlines.set(deadlines.create(bug), 5);
+    h.sleep(5);
+  },
+  'the callback of a write': (h, bug) => {
+    h.machine.context.write([], bug);
+    h.partition.commit();
+  },
+  'a confirmation': (h, bug) => {
+    h.machine.context.confirm(bug);
+    h.partition.commit();
+  },
+  'a guarded callback': (h, bug) => h.machine.context.guard(bug)(),
+  'an outside event': (h, bug) => h.runtime.run(bug),
+};
+
+for (const [name, step] of Object.entries(THROWING_STEPS)) {
+  test(`an exception in ${name} reloads the instance, and leaves outcomes unknown`, () => {
+    const h = new Harness('a');
+    const errors = h.supervise();
+    const responses: string[] = [];
+    h.runtime.serve(
+      (response: string) => responses.push(response),
+      'unknown',
+      () => h.write('b'),
+    );
+    const failed = h.machine;
+    step(h, () => breakState(h));
+    assert.equal([errors, responses, h.runtime.state], [['bug'], ['unknown'], 'loading']);
+    failed.context.write(['c'], null);
+    h.partition.commit();
+    h.tick(LOAD_RETRY_MS);
+    assert.equal([h.runtime.state, h.machine.text], ['active', 'ab']);
+    assert.is(h.results.length, 1);
+  });
+}
+
+test('reloads back off while exceptions repeat, even if closing throws too', () => {
+  const h = new Harness();
+  h.supervise();
+  const downMs = Array.from({ length: 8 }, () => {
+    h.machine.close = () => breakState(h);
+    h.runtime.run(() => breakState(h));
+    const fromMs = h.nowMs;
+    while (h.runtime.state !== 'active') h.tick(100);
+    return h.nowMs - fromMs;
+  });
+  assert.equal(downMs, [100, 200, 400, 800, 1_600, 3_200, RELOAD_MS_MAX, RELOAD_MS_MAX]);
+});
+
+test('a state that differs from its log is reported at a quiet point, and reloaded', () => {
+  const h = new Harness('ab');
+  const errors = h.supervise(1);
+  h.tick();
+  h.machine.text += '?';
+  h.write('c');
+  h.tick();
+  assert.equal(errors, []);
+  h.partition.commit();
+  h.tick();
+  assert.match(errors.join(), /differs from the live state .*"live":"ab\?c","log":"abc"/);
+  h.tick(LOAD_RETRY_MS);
+  assert.is(h.machine.text, 'abc');
+});
+
 test('a read is confirmed after the writes it saw, and never on a deposed leader', () => {
   const h = new Harness();
   const reads: boolean[] = [];
@@ -261,7 +360,7 @@ test('the state equals the appended deltas through random failures and snapshots
     let model: { offset: number; letter: string }[] = [];
     const write = (): void => {
       const entry = { offset: partition.logEndOffset, letter: random.pick([...'abcdefgh']) };
-      h.write(entry.letter);
+      if (!h.runtime.isAwaitingLog) h.write(entry.letter);
       if (partition.logEndOffset > entry.offset) model.push(entry);
     };
     const tick = (): void => h.tick(1_000);
@@ -275,7 +374,12 @@ test('the state equals the appended deltas through random failures and snapshots
       random.pick([write, tick])();
       partition.refusal = null;
     };
-    const fault = (): void => random.pick([failover, reject, () => partition.timeOut()])();
+    const pause = (): void => {
+      h.runtime.onNotLeader();
+      h.runtime.onLeader(1);
+      h.load();
+    };
+    const fault = (): void => random.pick([failover, reject, pause, () => partition.timeOut()])();
     for (let step = 0; step < 300; step++) {
       random.pick([write, write, tick, tick, commit, commit, fault])();
       if (h.runtime.state !== 'active') continue;

@@ -27,14 +27,13 @@ function batchOf(values: readonly string[], priority = 0, producer = {}): Buffer
 
 function start() {
   const deferred: (() => void)[] = [];
+  const reported: unknown[] = [];
   const names = new Set(['a', 'b', 'c']);
   const policy = { ...POLICY, priorityMax: 9 };
   const soon = (run: () => void) => void deferred.push(run);
   const queues = new MemoryQueues({
-    onSelectorError: (error) => {
-      throw error;
-    },
     clock: { monotonicMs: () => 0, wallMs: () => 1_000, after: never, wake: never, soon },
+    reportError: (_domain, error) => void reported.push(error),
     crc: recordChecksum,
     mover: { plan: never, execute: never },
     isCommitAborted: never,
@@ -60,7 +59,7 @@ function start() {
     return { offsets: offsetsOf(runs), values, settle };
   };
   const publish = (name: string, batch: Buffer) => queues.append(name, batch, 'publish');
-  return { queues, names, lease, publish };
+  return { queues, names, lease, publish, call, reported };
 }
 
 test('a queue and its shard are bounded, and short queues keep a reserve', () => {
@@ -131,6 +130,20 @@ test('random settlements lose no body and leave no memory in use', () => {
   }
   queues.tick();
   assert.is(new Set(acked).size, count);
+  assert.is(queues.stats().usedBytes, 0);
+});
+
+test('an exception ends its queue, which then refuses publishers, and no other queue', () => {
+  const { queues, names, publish, call, reported } = start();
+  publish('a', batchOf(['lost']));
+  const broken = { consumerId: 'a', items: null as never, isRetry: false };
+  assert.is(call('settle', broken), 'UNKNOWN_SUBSCRIPTION');
+  assert.is(reported.length, 1);
+  assert.is(call('lease', leaseRequest({})), 'UNKNOWN_SUBSCRIPTION');
+  assert.match(publish('a', batchOf(['x'])).message ?? '', /ended by an unexpected error/);
+  assert.is(publish('b', batchOf(['x'])).error, null);
+  names.clear();
+  queues.metadataChanged();
   assert.is(queues.stats().usedBytes, 0);
 });
 

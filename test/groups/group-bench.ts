@@ -60,6 +60,8 @@ export class GroupBench {
   };
   coordinator: GroupCoordinator;
   readonly #tuning: Partial<GroupTuning>;
+  /** After a write that timed out. A test steps through other loads itself. */
+  #isReloading = false;
   #monotonicMs = 5_000;
   /** Sees every answer to a join the moment it is given. */
   onJoined: ((response: JoinResponse) => void) | null = null;
@@ -117,7 +119,13 @@ export class GroupBench {
       const step = Math.min(left, TICK_MS);
       this.#monotonicMs += step;
       this.wallMs += step;
-      this.coordinator.runtime.tick(this.#monotonicMs);
+      const { runtime } = this.coordinator;
+      const { machine } = runtime;
+      runtime.tick(this.#monotonicMs);
+      this.#isReloading ||= runtime.machine !== machine;
+      if (!this.#isReloading) continue;
+      while (!runtime.loadSome());
+      this.#isReloading = runtime.state === 'loading';
     }
   }
 

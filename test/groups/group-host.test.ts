@@ -18,6 +18,7 @@ import { Shard } from '#src/partition/shard/shard.js';
 import { CodecPool } from '#src/pool/codec-pool.js';
 import { DEFAULT_RAFT_TUNING } from '#src/raft/raft-config.js';
 import { MemoryDisk } from '#src/testing/memory-disk.js';
+import { strictSupervisor } from '../coordinator/strict-supervisor.js';
 import { HandClock } from '../log/support.js';
 import { catalogAt } from './topic-catalog.js';
 
@@ -55,6 +56,7 @@ class Bench {
       readRange: (fd, position, length) => new Uint8Array(disk.readFd(fd, position, length)),
       crc: crc32c,
       logger: this.#logger,
+      supervisor: strictSupervisor(),
       later: (run) => void this.#steps.push(run),
     });
   }

@@ -87,6 +87,7 @@ class Scene {
   advance(ms: number): (string | number)[] {
     this.#nowMs += ms;
     this.#runtime.tick(this.#nowMs);
+    while (!this.#runtime.loadSome());
     return this.run();
   }
 
@@ -188,7 +189,7 @@ test('a commit completes after a failover at any step', () => {
   }
 });
 
-test('a decision whose write timed out is written again, and never reversed', () => {
+test('a decision whose write timed out takes effect when it commits, and is never reversed', () => {
   const scene = new Scene();
   scene.log.isInstant = false;
   scene.end(true);
@@ -196,6 +197,7 @@ test('a decision whose write timed out is written again, and never reversed', ()
   scene.log.timeOut();
   assert.equal([scene.run(), scene.calls.length], [['COORDINATOR_NOT_AVAILABLE'], 0]);
   scene.log.isInstant = true;
+  scene.log.commit();
   scene.advance(2 * TIMEOUT_MS);
   scene.end(false);
   assert.equal([scene.deliver(), scene.state], [['INVALID_TXN_STATE'], 'CompleteCommit']);

@@ -26,6 +26,12 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} has replicas that have stopped. Check its disk."
+      - alert: LograftFailedCoordinators
+        expr: sum by (job) (lograft_failed_coordinators + lograft_suspended_subscriptions) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "A coordinator cannot load, or a subscription is suspended. Run lograft doctor."
       - alert: LograftCorruptReplicas
         expr: lograft_damaged_replicas > 0
         for: 10m

@@ -11,6 +11,7 @@ import {
   type Endpoint,
   FEATURE_LEVEL_MAX,
 } from '../../control/image/records.js';
+import type { CoordinatorFault } from '../../coordinator/supervision.js';
 import type { RecordedRepair } from '../../observability/repairs.js';
 import { FAILURE_DOMAINS, type ShardCounters } from '../../observability/shard-counters.js';
 import type { ReplicaStatus } from '../../partition/access.js';
@@ -21,6 +22,8 @@ import type { ShardStatus } from '../runtime/thread-messages.js';
 import { formatAddress } from '../../config/addresses.js';
 import { primaryListener } from '../../config/listeners.js';
 import { advertisedAddresses } from '../../config/node.js';
+
+export type { CoordinatorFault };
 
 export type NodeState = 'starting' | 'running' | 'stranger' | 'failed';
 
@@ -43,6 +46,7 @@ export type NodeStatusInput = {
   readonly control: ControlPlane | null;
   /** The main thread's repairs. Shards report their own. */
   readonly repairs: readonly RecordedRepair[];
+  readonly coordinatorFaults: readonly CoordinatorFault[];
   readonly isDiskLow: boolean;
   /** The main thread's links: one per node. */
   readonly links: readonly LinkStatus[];
@@ -91,6 +95,13 @@ export function unreadyReasons(state: NodeState): string[] {
   return ['partitions of this node have no leader yet, or are not open yet'];
 }
 
+/** What `/readyz` reports for a node that has started. It needs no login, so it names no cause. */
+export function unloadedReasons(faults: readonly CoordinatorFault[]): string[] {
+  return faults
+    .filter(({ kind }) => kind === 'cannot-load')
+    .map(({ what, topic, partition }) => `the ${what} of ${topic}-${partition} cannot load`);
+}
+
 const UNKNOWN_OFFSETS = { logStartOffset: -1, highWatermark: -1, logEndOffset: -1 };
 
 export function nodeStatus(input: NodeStatusInput): string {
@@ -123,6 +134,7 @@ export function nodeStatus(input: NodeStatusInput): string {
     members: membersOf(config, control).map((member) => seenFrom(input.listener, member)),
     topics: topics.map((topic) => describeTopic(topic, control as ControlPlane, nodeId, statuses)),
     replicas: [...statuses.values()].map(describeReplica),
+    coordinatorFaults: input.coordinatorFaults,
     isDiskLow: input.isDiskLow,
     peerAuthFailures: input.peerAuthFailures,
     containedErrors: containedErrorsOf(input.counters),

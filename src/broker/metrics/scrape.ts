@@ -4,6 +4,7 @@
  */
 import { MetricPage } from '../../observability/metric-page.js';
 import { groupSamples } from './group-samples.js';
+import { coordinatorSamples } from './coordinator-samples.js';
 import { memoryQueueSamples } from './memory-queue-samples.js';
 import {
   queueSamples,
@@ -32,6 +33,7 @@ export async function scrape(input: ScrapeInput): Promise<string> {
   transactionSamples(page, input);
   halfMessageSamples(page, input);
   memoryQueueSamples(page, input);
+  coordinatorSamples(page, input);
   await Promise.all([groupSamples(page, input), subscriptionSamples(page, input)]);
   return page.text();
 }

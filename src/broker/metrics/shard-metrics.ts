@@ -3,6 +3,7 @@
  * Runs on the shard thread.
  */
 import type { TopicId } from '../../base/units.js';
+import type { CoordinatorFault } from '../../coordinator/supervision.js';
 import type { HalfStats } from '../../delivery/half/half-calls.js';
 import type { MemoryStats } from '../../delivery/memory/memory-queues.js';
 import type { GroupStatsList } from '../../groups/group-stats.js';
@@ -19,6 +20,7 @@ export type ShardMetrics = {
   readonly transactions: TransactionStats;
   readonly halfMessages: HalfStats;
   readonly memoryQueues: MemoryStats;
+  readonly coordinatorFaults: readonly CoordinatorFault[];
   readonly connections: Readonly<Record<string, number>>;
   /** Pending calls on the busiest link to another thread. */
   readonly threadCalls: number;
@@ -34,6 +36,7 @@ export type ShardMetricParts = {
   readonly transactions: TransactionStats;
   readonly halfMessages: HalfStats;
   readonly memoryQueues: MemoryStats;
+  readonly coordinatorFaults: readonly CoordinatorFault[];
   readonly connections: Readonly<Record<string, number>>;
   readonly links: readonly (ThreadLink | null)[];
   readonly forwardedCalls: number;
@@ -50,6 +53,7 @@ export function collectShardMetrics(parts: ShardMetricParts): ShardMetrics {
     transactions: parts.transactions,
     halfMessages: parts.halfMessages,
     memoryQueues: parts.memoryQueues,
+    coordinatorFaults: parts.coordinatorFaults,
     connections,
     threadCalls: Math.max(0, ...links.map((link) => link?.openCalls ?? 0)),
     forwardedCalls: parts.forwardedCalls,

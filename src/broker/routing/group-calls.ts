@@ -5,6 +5,7 @@
 import type { PartitionKey } from '../../base/partition-key.js';
 import { randomUuid } from '../../base/uuid.js';
 import type { ClusterImage } from '../../control/image/image.js';
+import type { HostOptions } from '../../coordinator/host.js';
 import { UNAVAILABLE } from '../../groups/client/client-calls.js';
 import { coordinatorOf } from '../../groups/coordinator-of.js';
 import { GroupHost } from '../../groups/group-host.js';
@@ -12,12 +13,9 @@ import type { ListGroupsRequest, ListGroupsResponse } from '../../groups/group-t
 import type { CallGroup, GroupCalls } from '../../service/backend.js';
 import { CLIENT_GROUP_METHOD } from '../../service/client-groups/coordinator-client.js';
 import type { LeaderRpc } from '../../partition/routing/leader-rpc.js';
-import type { Logger } from '../../observability/logger.js';
 import type { ThreadLink } from '../../partition/routing/thread-link.js';
-import { recordChecksum } from '../../native/checksum.js';
 import { consumerSettings } from '../runtime/consumer-settings.js';
 import { groupSettings } from '../runtime/tuning.js';
-import type { Machine } from '../runtime/machine.js';
 import type { BrokerSettings } from '../../config/settings.js';
 import type { ShardView } from '../shard/shard-view.js';
 import type { Authorizer } from '../../service/access/authorizer.js';
@@ -34,15 +32,14 @@ export type GroupRouterOptions = {
 };
 
 export function groupHostOf(
-  { clock, readRange }: Machine,
+  hosting: HostOptions,
   settings: BrokerSettings,
-  logger: Logger,
   view: () => ShardView,
   authorizer: Authorizer,
 ): GroupHost {
   const currentImage = (): ClusterImage | null => (view().isCurrent ? view().image : null);
   return new GroupHost({
-    clock,
+    ...hosting,
     catalog: currentImage,
     settings: groupSettings(settings),
     consumer: {
@@ -51,10 +48,6 @@ export function groupHostOf(
       settings: (groupId, type) => consumerSettings(settings, view().image, groupId, type),
     },
     newId: randomUuid,
-    readRange,
-    crc: recordChecksum,
-    logger,
-    later: clock.soon,
   });
 }
 
@@ -109,8 +102,10 @@ export class GroupRouter {
     rpc.register(CLIENT_GROUP_METHOD, {
       serve: (key, request, respond) => {
         const coordinator = this.#options.host.find(key);
-        if (coordinator === undefined) respond(UNAVAILABLE);
-        else coordinator.serveClient(request, respond);
+        if (coordinator === undefined) return void respond(UNAVAILABLE);
+        coordinator.runtime.serve(respond, UNAVAILABLE, (done) => {
+          coordinator.serveClient(request, done);
+        });
         return undefined;
       },
     });
@@ -132,6 +127,6 @@ export class GroupRouter {
       request: unknown,
       done: (response: unknown) => void,
     ) => void;
-    call(request, done);
+    coordinator.runtime.serve(done, null, (respond) => call(request, respond));
   }
 }

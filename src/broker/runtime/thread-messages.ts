@@ -8,6 +8,7 @@ import type { LeaderUpdate } from '../../control/announcer.js';
 import type { ImageDelta } from '../../control/image/delta.js';
 import type { LeaderEntry } from '../../control/messages.js';
 import type { ControlOp } from '../../control/operations.js';
+import type { CoordinatorFault } from '../../coordinator/supervision.js';
 import type { RecordedRepair } from '../../observability/repairs.js';
 import type { ReplicaStatus } from '../../partition/access.js';
 import type { ThreadPort } from '../../partition/routing/thread-link.js';
@@ -67,6 +68,8 @@ export type MainNotices = {
   /** A connection for the framework, and what was read of it. */
   client: { readonly fd: number; readonly session: Session; readonly unread: Uint8Array };
   leadership: readonly LeaderUpdate[];
+  /** All current faults of the shard's coordinators. */
+  'coordinator-faults': { readonly shard: number; readonly faults: readonly CoordinatorFault[] };
   /** Deletions committed below this offset are done on this shard's disk. */
   reconciled: {
     readonly shard: number;

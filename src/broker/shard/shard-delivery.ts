@@ -5,7 +5,7 @@ import { type ImageDelta, topicsOfTouchedSubscriptions } from '../../control/ima
 import { type ClusterImage, EMPTY_IMAGE } from '../../control/image/image.js';
 import { subscriptionById } from '../../control/image/subscriptions.js';
 import type { CoordinatorLog } from '../../coordinator/coordinator-log.js';
-import { CoordinatorHost } from '../../coordinator/host.js';
+import { CoordinatorHost, type HostOptions } from '../../coordinator/host.js';
 import { Dispatcher } from '../../delivery/dispatcher/dispatcher.js';
 import type { DispatcherPorts } from '../../delivery/dispatcher/ports.js';
 import type {
@@ -18,7 +18,6 @@ import { messageSource } from '../../delivery/index/source-rpc.js';
 import type { MemoryQueues } from '../../delivery/memory/memory-queues.js';
 import type { Mover } from '../../delivery/moves/mover-port.js';
 import { withPollBudget } from '../../delivery/poll-budget.js';
-import { recordChecksum } from '../../native/checksum.js';
 import type { Logger } from '../../observability/logger.js';
 import type { Partition } from '../../partition/partition.js';
 import { isCommitAborted } from '../../service/atomic/coordinator-client.js';
@@ -40,6 +39,7 @@ const RECHECK_MS = 1_000;
 export type ShardDeliveryOptions = {
   readonly report: DispatcherPorts['report'];
   readonly machine: Machine;
+  readonly hosting: HostOptions;
   readonly logger: Logger;
   readonly view: ShardView;
   readonly backend: ShardBackend;
@@ -60,7 +60,7 @@ export class ShardDelivery {
 
   constructor(options: ShardDeliveryOptions) {
     const { logger, backend, find } = options;
-    const { clock, readRange } = options.machine;
+    const { clock } = options.machine;
     const create = (log: CoordinatorLog, key: PartitionKey) =>
       new Dispatcher({ log, clock, ports: this.#portsOf(key) });
     this.#options = options;
@@ -76,7 +76,7 @@ export class ShardDelivery {
     this.memoryQueues = startMemoryQueues(backend, logger, this.#createMover());
     this.host = new CoordinatorHost(
       { name: 'dispatcher', topic: DELIVERY_TOPIC, create },
-      { clock, logger, readRange, crc: recordChecksum, later: clock.soon },
+      options.hosting,
     );
     for (const name of Object.keys(DISPATCHER_METHODS)) this.#serve(name as keyof DispatcherCalls);
   }
@@ -165,6 +165,7 @@ export class ShardDelivery {
       metadataOffset: () => view.image.appliedOffset,
       targets: () => targetsOf(view.image, state),
       subscription: (target) => subscriptionOf(view.image, target),
+      topicName: (topicId) => view.image.topicsById.get(topicId)?.name ?? topicId,
       isProcessGone: (owner) => isProcessGone(view.image, owner),
       isCommitAborted: (token, done) => isCommitAborted(backend, token, done),
       source: (key) => messageSource(backend.rpc, key),

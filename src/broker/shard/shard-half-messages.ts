@@ -1,7 +1,7 @@
 /** Hosts a shard's half-message coordinators, and serves their calls. Shard thread. */
 import { HALF_MESSAGES_TOPIC } from '../../base/partition-key.js';
 import type { CoordinatorLog } from '../../coordinator/coordinator-log.js';
-import { CoordinatorHost } from '../../coordinator/host.js';
+import { CoordinatorHost, type HostOptions } from '../../coordinator/host.js';
 import { ATOMIC_METHOD } from '../../delivery/atomic/atomic-calls.js';
 import { DEFAULT_COMMIT_LIMITS } from '../../delivery/atomic/limits.js';
 import { NOT_CANCELLABLE } from '../../delivery/dispatcher/subscription-dispatcher.js';
@@ -10,22 +10,20 @@ import { HALF_METHOD, type HalfStats, UNAVAILABLE } from '../../delivery/half/ha
 import { HalfCoordinator } from '../../delivery/half/half-coordinator.js';
 import type { HalfEnvironment } from '../../delivery/half/half-environment.js';
 import { DEFAULT_HALF_LIMITS } from '../../delivery/half/limits.js';
-import { recordChecksum } from '../../native/checksum.js';
 import type { Backend } from '../../service/backend.js';
 import { deliveryOf } from '../../service/delivery/thread-delivery.js';
-import type { Machine } from '../runtime/machine.js';
 import type { ShardMoves, ShardMovesOptions } from './shard-moves.js';
 
-type Options = Omit<ShardMovesOptions, 'find' | 'rpc'> & {
-  readonly machine: Machine;
+type Options = Pick<ShardMovesOptions, 'backend'> & {
+  readonly hosting: HostOptions;
   readonly moves: ShardMoves;
 };
 
 export class ShardHalfMessages extends CoordinatorHost<HalfCoordinator> {
   readonly #counts: HalfEnvironment['counts'];
 
-  constructor({ machine, backend, logger, moves }: Options) {
-    const { clock, readRange } = machine;
+  constructor({ hosting, backend, moves }: Options) {
+    const { clock } = backend;
     const { createMover, mayWrite } = moves;
     const counts = { prepared: 0, committed: 0, 'rolled-back': 0, expired: 0, checks: 0 };
     const environment = {
@@ -38,35 +36,34 @@ export class ShardHalfMessages extends CoordinatorHost<HalfCoordinator> {
       commitLimits: DEFAULT_COMMIT_LIMITS,
     };
     const create = (log: CoordinatorLog) => new HalfCoordinator(log, environment);
-    super(
-      { name: 'half-message coordinator', topic: HALF_MESSAGES_TOPIC, create },
-      { clock, logger, readRange, crc: recordChecksum, later: clock.soon },
-    );
+    super({ name: 'half-message coordinator', topic: HALF_MESSAGES_TOPIC, create }, hosting);
     this.#counts = counts;
     const { authorizer, rpc } = backend;
     rpc.register(ATOMIC_METHOD, {
       serve: (key, request, respond): undefined => {
-        const active = this.find(key)?.active ?? null;
-        if (active === null) respond({ kind: 'unavailable' });
-        else active.committer.serve(request, respond);
+        const unavailable = { kind: 'unavailable' } as const;
+        this.serve(key, respond, unavailable, (machine, done) =>
+          machine.committer.serve(request, done),
+        );
       },
     });
     rpc.register(HALF_METHOD, {
       serve: (key, request, respond) => {
-        const active = this.find(key)?.active ?? null;
         // Until the ACLs are loaded, every message would look unknown.
         const canAuthorize =
           authorizer.isUnrestricted(request.requester.principal) || authorizer.index() !== null;
-        if (active !== null && canAuthorize) return active.serve(request, respond);
-        respond(UNAVAILABLE);
-        return undefined;
+        if (!canAuthorize) return void respond(UNAVAILABLE);
+        return this.serve(key, respond, UNAVAILABLE, (machine, done) =>
+          machine.serve(request, done),
+        );
       },
     });
   }
 
   stats(): HalfStats {
     const stats = { ...this.#counts, undecided: 0, unpublished: 0 };
-    for (const { active } of this.coordinators()) {
+    for (const { runtime } of this.coordinators()) {
+      const { active } = runtime;
       stats.undecided += active?.undecidedCount ?? 0;
       stats.unpublished += active?.unpublishedCount ?? 0;
     }

@@ -19,7 +19,7 @@ export function startMemoryQueues(backend: Backend, logger: Logger, mover: Mover
     clock,
     mover,
     crc: recordChecksum,
-    onSelectorError: (error) => backend.reportError('consumer', error),
+    reportError: backend.reportError,
     budget: new MemoryBudget(rateLimitedWarning(logger, clock, 'exclusive queue is full')),
     isCommitAborted: (token, done) => isCommitAborted(backend, token, done),
     subscriptionOf: (topicId) => subscriptionsOf(backend.image(), topicId)[0],

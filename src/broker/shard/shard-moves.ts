@@ -59,6 +59,7 @@ export class ShardMoves {
       routing: routingByCause(exchangeRouting(image), dueRouting(image)),
       awaitBindings: async () => lease.isHeld() || lease.catchUp(),
       warn: rateLimitedWarning(logger, backend.clock, 'messages cannot be moved'),
+      reportError: backend.reportError,
       limit: concurrencyLimit(STEPS_MAX),
       topicName: (topicId) => backend.image().topicsById.get(topicId)?.name,
       topic: (name, mayHold = false) => this.#topic(name, mayHold),

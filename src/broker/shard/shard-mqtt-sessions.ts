@@ -1,7 +1,7 @@
 /** Hosts a shard's MQTT session coordinators. Shard thread. */
 import { MQTT_SESSIONS_TOPIC, type PartitionKey } from '../../base/partition-key.js';
 import type { CoordinatorLog } from '../../coordinator/coordinator-log.js';
-import { CoordinatorHost } from '../../coordinator/host.js';
+import { CoordinatorHost, type HostOptions } from '../../coordinator/host.js';
 import { DEFAULT_RUNTIME_TUNING } from '../../coordinator/limits.js';
 import { CoordinatorRuntime } from '../../coordinator/runtime.js';
 import { DEFAULT_SESSION_LIMITS } from '../../delivery/mqtt/limits.js';
@@ -11,17 +11,15 @@ import {
   type SessionEnvironment,
   SessionStateMachine,
 } from '../../delivery/mqtt/session-state-machine.js';
-import { recordChecksum } from '../../native/checksum.js';
 import type { Logger } from '../../observability/logger.js';
 import { rateLimitedWarning } from '../../observability/rate-limited-warning.js';
 import type { ShardBackend } from '../../service/backend.js';
 import { sessionOwnerOf } from '../../service/mqtt/session-owner.js';
-import type { Machine } from '../runtime/machine.js';
 import type { ShardMoves } from './shard-moves.js';
 import { ShardWills } from './shard-wills.js';
 
 type Options = Pick<SessionEnvironment, 'isProcessGone'> & {
-  readonly machine: Machine;
+  readonly hosting: HostOptions;
   readonly logger: Logger;
   readonly backend: ShardBackend;
   readonly moves: ShardMoves;
@@ -31,8 +29,8 @@ type Coordinator = { readonly runtime: CoordinatorRuntime<SessionChange, Session
 
 export class ShardMqttSessions extends CoordinatorHost<Coordinator> {
   constructor(options: Options) {
-    const { machine, logger, backend, moves, isProcessGone } = options;
-    const { clock, readRange } = machine;
+    const { hosting, logger, backend, moves, isProcessGone } = options;
+    const { clock } = backend;
     const warn = rateLimitedWarning(logger, backend.clock, 'cannot publish a will');
     const environmentOf = (partition: number): SessionEnvironment => ({
       clock: backend.clock,
@@ -48,15 +46,10 @@ export class ShardMqttSessions extends CoordinatorHost<Coordinator> {
         createMachine: (context) => new SessionStateMachine(context, environmentOf(partition)),
       }),
     });
-    super(
-      { name: 'MQTT session coordinator', topic: MQTT_SESSIONS_TOPIC, create },
-      { clock, logger, readRange, crc: recordChecksum, later: clock.soon },
-    );
+    super({ name: 'MQTT session coordinator', topic: MQTT_SESSIONS_TOPIC, create }, hosting);
     backend.rpc.register(SESSION_METHOD, {
       serve: (key, request, respond): undefined => {
-        const runtime = this.find(key)?.runtime;
-        if (runtime?.state === 'active') runtime.machine?.serve(request, respond);
-        else respond(null);
+        this.serve(key, respond, null, (machine, done) => machine.serve(request, done));
       },
     });
     backend.rpc.registerPinned(TAKEOVER_METHOD, {

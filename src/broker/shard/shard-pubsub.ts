@@ -1,20 +1,18 @@
 /** Starts a shard's publish-subscribe topics, and hosts its retained messages. Shard thread. */
 import { RETAINED_TOPIC } from '../../base/partition-key.js';
 import type { CoordinatorLog } from '../../coordinator/coordinator-log.js';
-import { CoordinatorHost } from '../../coordinator/host.js';
+import { CoordinatorHost, type HostOptions } from '../../coordinator/host.js';
 import { DEFAULT_RUNTIME_TUNING } from '../../coordinator/limits.js';
 import { CoordinatorRuntime } from '../../coordinator/runtime.js';
 import { DEFAULT_RETAINED_LIMITS } from '../../delivery/retained/limits.js';
 import { RETAINED_METHOD, type RetainedChange } from '../../delivery/retained/retained-calls.js';
 import { RetainedStateMachine } from '../../delivery/retained/retained-state-machine.js';
-import { recordChecksum } from '../../native/checksum.js';
 import type { Logger } from '../../observability/logger.js';
 import type { ShardBackend } from '../../service/backend.js';
 import { startPubsub } from '../../service/pubsub/thread-pubsub.js';
-import type { Machine } from '../runtime/machine.js';
 
 type Options = {
-  readonly machine: Machine;
+  readonly hosting: HostOptions;
   readonly logger: Logger;
   readonly backend: ShardBackend;
 };
@@ -22,8 +20,8 @@ type Options = {
 type Coordinator = { readonly runtime: CoordinatorRuntime<RetainedChange, RetainedStateMachine> };
 
 export class ShardPubsub extends CoordinatorHost<Coordinator> {
-  constructor({ machine, logger, backend }: Options) {
-    const { clock, readRange } = machine;
+  constructor({ hosting, logger, backend }: Options) {
+    const { clock } = backend;
     const create = (log: CoordinatorLog): Coordinator => ({
       runtime: new CoordinatorRuntime<RetainedChange, RetainedStateMachine>({
         log,
@@ -33,16 +31,11 @@ export class ShardPubsub extends CoordinatorHost<Coordinator> {
           new RetainedStateMachine(context, clock, DEFAULT_RETAINED_LIMITS, log),
       }),
     });
-    super(
-      { name: 'retained-message coordinator', topic: RETAINED_TOPIC, create },
-      { clock, logger, readRange, crc: recordChecksum, later: clock.soon },
-    );
+    super({ name: 'retained-message coordinator', topic: RETAINED_TOPIC, create }, hosting);
     startPubsub(backend, logger);
     backend.rpc.register(RETAINED_METHOD, {
       serve: (key, calls, respond): undefined => {
-        const runtime = this.find(key)?.runtime;
-        if (runtime?.state === 'active') runtime.machine?.serve(calls, respond);
-        else respond(null);
+        this.serve(key, respond, null, (machine, done) => machine.serve(calls, done));
       },
     });
   }

@@ -8,6 +8,8 @@ import type { VoterId } from '../../base/partition-key.js';
 import { PEER_OUTBOUND_BYTES_MAX } from '../../base/limits.js';
 import { FEATURE_LEVEL_LARGE_BATCHES } from '../../control/image/records.js';
 import { Prng } from '../../base/prng.js';
+import type { HostOptions } from '../../coordinator/host.js';
+import { CoordinatorSupervisor } from '../../coordinator/supervisor.js';
 import type { GroupHost } from '../../groups/group-host.js';
 import { DataWal } from '../../log/wal/data/data-wal.js';
 import { Wal } from '../../log/wal/state/wal.js';
@@ -87,6 +89,7 @@ export class ShardThread {
   readonly #sockets: Sockets;
   readonly #links: PeerLinks;
   readonly #shard: Shard;
+  readonly #hosting: HostOptions;
   readonly #groups: GroupHost;
   readonly #view: ShardView;
   readonly #configs: ConfigReader;
@@ -146,7 +149,8 @@ export class ShardThread {
     this.#dataWal = DataWal.open({ ...wal, filesMax: settings['log.wal.batch.files.max'] });
     this.#reporter = new LeadershipReporter((updates) => this.#notifyMain('leadership', updates));
     this.#authorizer = this.#makeAuthorizer();
-    this.#groups = groupHostOf(machine, settings, this.#logger, () => this.#view, this.#authorizer);
+    this.#hosting = this.#makeHosting();
+    this.#groups = groupHostOf(this.#hosting, settings, () => this.#view, this.#authorizer);
     this.#configs = configReader(config, () => this.#view.image);
     this.#shard = this.#makeShard(self);
     this.#local = new LocalReplicas(this.#disk, nodeDir, this.#logger);
@@ -383,6 +387,20 @@ export class ShardThread {
     });
   }
 
+  #makeHosting(): HostOptions {
+    const { clock, readRange } = this.#machine;
+    const supervisor = new CoordinatorSupervisor({
+      verifyIntervalMs: this.#init.config.cluster.settings['coordinator.verify.interval.ms'],
+      reportError: this.reportError,
+      onRepair: (repair) => this.#shard.repairs.record(repair),
+      onFaults: (faults) => {
+        this.#notifyMain('coordinator-faults', { shard: this.#init.index, faults });
+      },
+    });
+    const logger = this.#logger;
+    return { clock, logger, readRange, crc: recordChecksum, later: clock.soon, supervisor };
+  }
+
   #makeAuthorizer(): Authorizer {
     return new Authorizer({
       config: this.#init.config.cluster.security.authorization,
@@ -460,6 +478,7 @@ export class ShardThread {
     return new ShardDelivery({
       report: (report) => this.#bounds.reports.add(report),
       machine: this.#machine,
+      hosting: this.#hosting,
       logger: this.#logger,
       view: this.#view,
       backend,
@@ -469,9 +488,8 @@ export class ShardThread {
 
   #makeTransactions(): ShardTransactions {
     return new ShardTransactions({
-      machine: this.#machine,
+      hosting: this.#hosting,
       settings: this.#init.config.cluster.settings,
-      logger: this.#logger,
       main: this.#main,
       shards: this.#others,
       view: this.#view,
@@ -596,6 +614,7 @@ export class ShardThread {
             transactions: this.#transactions.host.stats(),
             halfMessages: this.#delivery.halfMessages.stats(),
             memoryQueues: this.#delivery.memoryQueues.stats(),
+            coordinatorFaults: this.#hosting.supervisor.faults,
             connections,
             links: this.#others,
             forwardedCalls: this.#links.openRpcCalls,

@@ -4,9 +4,8 @@
  */
 import type { PartitionKey } from '../../base/partition-key.js';
 import type { BrokerSettings } from '../../config/settings.js';
+import type { HostOptions } from '../../coordinator/host.js';
 import { isTopicDeleted } from '../../groups/offsets/topic-identity.js';
-import { recordChecksum } from '../../native/checksum.js';
-import type { Logger } from '../../observability/logger.js';
 import type {
   PartitionError,
   TransactionMarker,
@@ -33,14 +32,12 @@ import type {
   TransactionError,
   TransactionFilter,
 } from '../../transactions/transaction-types.js';
-import type { Machine } from '../runtime/machine.js';
 import type { MetadataWaiters } from './metadata-waiters.js';
 import type { ShardView } from './shard-view.js';
 
 export type ShardTransactionsOptions = {
-  readonly machine: Machine;
+  readonly hosting: HostOptions;
   readonly settings: BrokerSettings;
-  readonly logger: Logger;
   readonly main: ThreadLink;
   /** Links to this node's shards by index, with null for this shard. */
   readonly shards: readonly (ThreadLink | null)[];
@@ -140,11 +137,10 @@ export class ShardTransactions {
   }
 
   #makeHost(): TransactionHost {
-    const { machine, settings, logger, main, view, waiters, rpc } = this.#options;
-    const { clock, readRange } = machine;
+    const { hosting, settings, main, view, waiters, rpc } = this.#options;
     const markers = new MarkerSender({
-      logger,
-      later: clock.soon,
+      logger: hosting.logger,
+      later: hosting.later,
       afterBackoff: (run) => waiters.next(MARKER_RETRY_MS, run),
       isDeleted: (partition) => isTopicDeleted(view.image, partition.topic, partition),
       write: (key, request, done) => {
@@ -154,12 +150,8 @@ export class ShardTransactions {
       },
     });
     return new TransactionHost({
-      clock,
-      logger,
-      readRange,
+      ...hosting,
       markers,
-      crc: recordChecksum,
-      later: clock.soon,
       counts: { commits: 0, aborts: 0, timeouts: 0 },
       settings: {
         timeoutMsMax: settings['transaction.max.timeout.ms'],

@@ -131,7 +131,10 @@ export class ShardWills implements WillPorts {
 
   /** Also logs the error. */
   #isFinal(error: unknown): boolean {
-    if (!(error instanceof LograftError)) throw error;
+    if (!(error instanceof LograftError)) {
+      this.#backend.reportError('task', error, { task: 'will' });
+      return false;
+    }
     this.#warn({ reason: error.message });
     return error.code !== 'TIMED_OUT';
   }

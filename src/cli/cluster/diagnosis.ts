@@ -1,5 +1,6 @@
 /** Derives problems and suggested fixes from the cluster status, for `lograft doctor`. Pure. */
 import type { NodeId } from '../../base/units.js';
+import type { CoordinatorFault } from '../../broker/admin/node-status.js';
 import type { ClusterStatus, NodeState, Observed } from './cluster-status.js';
 import type { RepairStatus, ReplicaStatus, TopicStatus } from './node-status.js';
 
@@ -11,6 +12,8 @@ export type ProblemKind =
   | 'disk-full'
   | 'replica-failed'
   | 'damaged'
+  | 'coordinator'
+  | 'suspended'
   | 'no-leader'
   | 'not-in-sync'
   | 'stray';
@@ -105,6 +108,9 @@ function nodeProblems(
     const help = 'free space there, or: lograft topic alter TOPIC -c retention.bytes=BYTES';
     problems.push({ kind: 'disk-full', node, what: 'its disk is almost full', help });
   }
+  for (const fault of response?.coordinatorFaults ?? []) {
+    problems.push(coordinatorProblem(dataDir ?? REMOTE_DIR, node, fault));
+  }
   for (const replica of response?.replicas ?? []) {
     const { topic, partition, failure, damagedFrom } = replica;
     const name = `${topic}-${partition}`;
@@ -123,6 +129,21 @@ function nodeProblems(
     }
   }
   return problems;
+}
+
+function coordinatorProblem(dataDir: string, node: NodeId, fault: CoordinatorFault): Problem {
+  const { kind, topic, partition, what, reason } = fault;
+  if (kind === 'suspended') {
+    const help =
+      'its messages are kept, and it is tried again after at most 30 minutes; report the bug ' +
+      `with the stack from node-${node}/lograft.log`;
+    return { kind, node, what: `${what} is suspended: ${reason}`, help };
+  }
+  const name = `${topic}-${partition}`;
+  const help =
+    'its other replicas are tried in turn; if it persists: ' +
+    `lograft log verify ${dataDir}/node-${node}/${name}`;
+  return { kind: 'coordinator', node, what: `the ${what} of ${name} cannot load: ${reason}`, help };
 }
 
 function hasPeers({ topic, partition }: ReplicaStatus, topics: readonly TopicStatus[]): boolean {

@@ -3,7 +3,11 @@
  * merges the responses.
  */
 import type { NodeId } from '../../base/units.js';
-import type { LinkedPeer, NodeAddresses } from '../../broker/admin/node-status.js';
+import type {
+  CoordinatorFault,
+  LinkedPeer,
+  NodeAddresses,
+} from '../../broker/admin/node-status.js';
 import { lograftStatusApi } from '../../protocol/kafka/messages/lograft-status.js';
 import { Connection } from '../../client/connection.js';
 import { throwIfError } from '../../client/errors.js';
@@ -58,6 +62,7 @@ export type NodeStatus = {
   readonly replicas?: readonly ReplicaStatus[];
   readonly strays?: readonly string[];
   readonly repairs?: readonly RepairStatus[];
+  readonly coordinatorFaults?: readonly CoordinatorFault[];
   readonly isDiskLow?: boolean;
   readonly peerAuthFailures?: readonly { readonly peer: NodeId; readonly detail: string }[];
   /** Absent before 0.3.0. */

@@ -3,13 +3,20 @@
  * and the changes of one loop iteration are written as one record. Responses wait for its commit.
  */
 import type { Deadline } from '../../base/deadlines.js';
-import type { LeaderEpoch, Offset, WallMs } from '../../base/units.js';
+import { type Guard, guardWith } from '../../base/guard.js';
+import type { LeaderEpoch, MonotonicMs, Offset, WallMs } from '../../base/units.js';
 import type { CoordinatorRecord } from '../../coordinator/coordinator-log.js';
 import type { DeltaStateMachine, StateMachineContext } from '../../coordinator/state-machine.js';
-import type { DispatcherError, SubscriptionPartition } from '../dispatcher-calls.js';
+import type {
+  CallDispatcher,
+  DispatcherError,
+  SubscriptionPartition,
+} from '../dispatcher-calls.js';
 import type { Mover } from '../moves/mover-port.js';
 import type { Subscription } from '../subscription.js';
 import { type CommittedNotes, TraceNotes } from '../trace/trace-notes.js';
+import { describeState } from './describe-state.js';
+import { guardedCall, guardHost } from './guarded-host.js';
 import { RECORD_BYTES_TARGET, WRITE_DELAY_MS_MAX } from './limits.js';
 import { formatTarget, LoadedStates } from './loaded-states.js';
 import type { DispatcherPorts } from './ports.js';
@@ -21,14 +28,18 @@ import {
   encodeValue,
   STATE_KEY,
 } from './state-records.js';
-import { SubscriptionDispatcher } from './subscription-dispatcher.js';
+import { NOT_CANCELLABLE, SubscriptionDispatcher } from './subscription-dispatcher.js';
+import type { SubscriptionHost } from './subscription-host.js';
 import { initialState, type StoredState, SubscriptionState } from './subscription-state.js';
+import type { Suspensions } from './suspensions.js';
 
 export type MachineOptions = {
   readonly context: StateMachineContext<Buffer>;
   readonly ports: DispatcherPorts;
   readonly leaderEpoch: LeaderEpoch;
   readonly reporter: Reporter;
+  readonly suspensions: Suspensions;
+  readonly monotonicMs: () => MonotonicMs;
   readonly wallMs: () => WallMs;
   readonly stateBytesMax: number;
 };
@@ -36,6 +47,8 @@ export type MachineOptions = {
 type Served = {
   readonly target: SubscriptionPartition;
   readonly dispatcher: SubscriptionDispatcher;
+  /** Blames an exception on this subscription. */
+  readonly guard: Guard;
   /** Its share of `liveBytes`. */
   bytes: number;
 };
@@ -43,6 +56,7 @@ type Served = {
 export class DispatcherMachine implements DeltaStateMachine<Buffer> {
   readonly kind = 'delta';
   liveBytes = 0;
+  conflictCount = 0;
 
   readonly #options: MachineOptions;
   readonly #mover: Mover;
@@ -61,6 +75,7 @@ export class DispatcherMachine implements DeltaStateMachine<Buffer> {
   readonly #afterCommit: (() => void)[] = [];
   #isScheduled = false;
   #isClosed = false;
+  #hasThrown = false;
 
   constructor(options: MachineOptions) {
     this.#options = options;
@@ -72,18 +87,35 @@ export class DispatcherMachine implements DeltaStateMachine<Buffer> {
     return this.liveBytes / ENCODED_RUN_BYTES;
   }
 
-  find(target: SubscriptionPartition): SubscriptionDispatcher | DispatcherError {
-    return this.#served.get(formatTarget(target))?.dispatcher ?? this.#reconcile(target);
+  get hasUnwrittenChanges(): boolean {
+    return this.#awake.size > 0 || this.#deleted.length > 0;
   }
+
+  readonly call: CallDispatcher = (method, target, request, done) => {
+    const found = this.#find(target);
+    if (typeof found !== 'string') return guardedCall(found, method, request, done);
+    done(found);
+    return NOT_CANCELLABLE;
+  };
 
   metadataChanged(): void {
     for (const { target } of this.#served.values()) this.#reconcile(target);
     for (const target of this.#loaded.targets()) this.#reconcile(target);
-    for (const target of this.#options.ports.targets()) this.find(target);
+    for (const target of this.#options.ports.targets()) this.#find(target);
   }
 
   targetChanged(target: SubscriptionPartition): void {
     this.#reconcile(target);
+  }
+
+  finishLoading(): boolean {
+    this.conflictCount = this.#loaded.resolveOverlaps();
+    return true;
+  }
+
+  tick(): void {
+    const { suspensions, monotonicMs } = this.#options;
+    for (const target of suspensions.expire(monotonicMs())) this.#reconcile(target);
   }
 
   activate(): void {
@@ -96,7 +128,7 @@ export class DispatcherMachine implements DeltaStateMachine<Buffer> {
     const served = [...this.#served.values()];
     this.#served.clear();
     this.#awake.clear();
-    for (const { dispatcher } of served) dispatcher.close('UNAVAILABLE');
+    for (const { dispatcher, guard } of served) guard(() => dispatcher.close('UNAVAILABLE'))();
   }
 
   replay(key: Uint8Array | null, value: Uint8Array | null): void {
@@ -116,15 +148,18 @@ export class DispatcherMachine implements DeltaStateMachine<Buffer> {
 
   /** Includes the changes that are not written yet. Their record then repeats them. */
   snapshot(): Buffer {
-    const encode = (target: SubscriptionPartition, state: StoredState | null): Buffer =>
-      encodeEntry({ target, delta: state && { ...state, removed: [] } });
-    const entries = this.#loaded
-      .targets()
-      .map((target) => encode(target, this.#loaded.get(target)));
-    for (const { target, dispatcher } of this.#served.values()) {
-      entries.push(encode(target, dispatcher.state.snapshot()));
-    }
+    const entries = Array.from(this.#states(), ([target, state]) =>
+      encodeEntry({ target, delta: { ...state, removed: [] } }),
+    );
     return Buffer.concat([STATE_KEY, encodeValue(this.#metadataOffset, entries)]);
+  }
+
+  describeState(): Map<string, string> {
+    const description = new Map<string, string>();
+    for (const [target, state] of this.#states()) {
+      description.set(formatTarget(target), describeState(state));
+    }
+    return description;
   }
 
   restore(snapshot: Buffer): void {
@@ -132,9 +167,22 @@ export class DispatcherMachine implements DeltaStateMachine<Buffer> {
     this.replay(snapshot.subarray(0, STATE_KEY.length), snapshot.subarray(STATE_KEY.length));
   }
 
+  *#states(): Generator<[SubscriptionPartition, StoredState]> {
+    for (const target of this.#loaded.targets()) {
+      yield [target, this.#loaded.get(target) as StoredState];
+    }
+    for (const { target, dispatcher } of this.#served.values()) {
+      yield [target, dispatcher.state.snapshot()];
+    }
+  }
+
+  #find(target: SubscriptionPartition): Served | DispatcherError {
+    return this.#served.get(formatTarget(target)) ?? this.#reconcile(target);
+  }
+
   /** Opens, updates or deletes a subscription partition as the image says. */
-  #reconcile(target: SubscriptionPartition): SubscriptionDispatcher | DispatcherError {
-    const { ports } = this.#options;
+  #reconcile(target: SubscriptionPartition): Served | DispatcherError {
+    const { ports, suspensions } = this.#options;
     if (this.#isClosed || ports.metadataOffset() < this.#metadataOffset) return 'UNAVAILABLE';
     this.#metadataOffset = ports.metadataOffset();
     const subscription = ports.subscription(target);
@@ -143,12 +191,30 @@ export class DispatcherMachine implements DeltaStateMachine<Buffer> {
       this.#delete(target);
       return 'UNKNOWN_SUBSCRIPTION';
     }
-    const { dispatcher } =
-      this.#served.get(formatTarget(target)) ?? this.#open(target, subscription);
-    const { state } = dispatcher;
-    state.trace = ports.isTraced(target.topicId) ? (state.trace ?? new TraceNotes()) : null;
-    dispatcher.metadataChanged(subscription);
-    return dispatcher;
+    // It is missing from the reports too, which keeps its messages from being trimmed.
+    if (suspensions.has(target)) return 'UNAVAILABLE';
+    try {
+      const served = this.#served.get(formatTarget(target)) ?? this.#open(target, subscription);
+      const { state } = served.dispatcher;
+      state.trace = ports.isTraced(target.topicId) ? (state.trace ?? new TraceNotes()) : null;
+      served.dispatcher.metadataChanged(subscription);
+      return served;
+    } catch (error) {
+      this.#fail(target, subscription, error);
+      return 'UNAVAILABLE';
+    }
+  }
+
+  /** Only the first exception has a known cause. Later ones may follow from it. */
+  #fail(target: SubscriptionPartition, subscription: Subscription, error: unknown): void {
+    const { context, ports, suspensions, monotonicMs } = this.#options;
+    const topic = ports.topicName(target.topicId);
+    const name = `subscription ${subscription.name} of ${topic}-${target.partition}`;
+    const failure = { target, name, reason: String(error) };
+    const isFirst = !this.#hasThrown && !this.#isClosed;
+    this.#hasThrown = true;
+    const isSuspended = isFirst && suspensions.recordFailure(failure, monotonicMs());
+    context.fail(error, isSuspended ? { suspended: name } : undefined);
   }
 
   #open(target: SubscriptionPartition, subscription: Subscription): Served {
@@ -158,12 +224,13 @@ export class DispatcherMachine implements DeltaStateMachine<Buffer> {
     const stored = loaded ?? initialState(subscription.startOffsets[target.partition] ?? 0);
     const state = new SubscriptionState(subscription, stored, stateBytesMax);
     if (loaded === null) state.version += 1;
+    const guard = guardWith((error) => this.#fail(target, subscription, error));
     const key = { topicId: target.topicId, partition: target.partition };
     const wake = (): void => {
       this.#awake.add(served);
       this.#schedule();
     };
-    const dispatcher = new SubscriptionDispatcher(state, {
+    const host: SubscriptionHost = {
       key,
       source: ports.source(key),
       mover: this.#mover,
@@ -175,14 +242,16 @@ export class DispatcherMachine implements DeltaStateMachine<Buffer> {
       wake,
       afterCommit: (then) => this.#afterCommit.push(then),
       writeNow: () => this.#write(this.#awake),
-    });
-    const served: Served = { target, dispatcher, bytes: 0 };
+    };
+    const dispatcher = new SubscriptionDispatcher(state, guardHost(host, guard));
+    const served: Served = { target, dispatcher, guard, bytes: 0 };
     this.#served.set(formatTarget(target), served);
     wake();
     return served;
   }
 
   #delete(target: SubscriptionPartition): void {
+    this.#options.suspensions.delete(target);
     const served = this.#served.get(formatTarget(target));
     if (served === undefined && this.#loaded.get(target) === null) return;
     this.#loaded.delete(target);
@@ -198,16 +267,18 @@ export class DispatcherMachine implements DeltaStateMachine<Buffer> {
   #schedule(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
-    this.#options.ports.defer(() => {
-      this.#isScheduled = false;
-      if (this.#isClosed) return;
-      const stepped = [...this.#awake];
-      this.#awake.clear();
-      for (const { dispatcher } of stepped) dispatcher.step();
-      // A response that was sent during a step may have led to calls for other subscriptions.
-      const changed = new Set([...stepped, ...this.#awake]);
-      if (!this.#maybeDelayWrite(changed)) this.#write(changed);
-    });
+    this.#options.ports.defer(this.#options.context.guard(() => this.#step()));
+  }
+
+  #step(): void {
+    this.#isScheduled = false;
+    if (this.#isClosed) return;
+    const stepped = [...this.#awake];
+    this.#awake.clear();
+    for (const { dispatcher, guard } of stepped) guard(() => dispatcher.step())();
+    // A response that was sent during a step may have led to calls for other subscriptions.
+    const changed = new Set([...stepped, ...this.#awake]);
+    if (!this.#maybeDelayWrite(changed)) this.#write(changed);
   }
 
   /**
@@ -231,7 +302,7 @@ export class DispatcherMachine implements DeltaStateMachine<Buffer> {
     const entries = deleted.map((target) => encodeEntry({ target, delta: null }));
     const updates = deleted.map((target): ReportUpdate => [target, null]);
     const traced: CommittedNotes[] = [];
-    for (const served of changed) {
+    const takeChanges = (served: Served): void => {
       const { target, dispatcher } = served;
       const delta = dispatcher.state.takeDelta();
       if (delta !== null) entries.push(encodeEntry({ target, delta }));
@@ -240,7 +311,8 @@ export class DispatcherMachine implements DeltaStateMachine<Buffer> {
       const bytes = (1 + dispatcher.state.table.runCount) * ENCODED_RUN_BYTES;
       this.liveBytes += bytes - served.bytes;
       served.bytes = bytes;
-    }
+    };
+    for (const served of changed) served.guard(takeChanges)(served);
     const callbacks = this.#afterCommit.splice(0);
     for (const group of groupIntoRecords(entries)) {
       context.write([encodeValue(this.#metadataOffset, group)], null);

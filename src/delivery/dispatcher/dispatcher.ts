@@ -9,6 +9,7 @@ import { STATE_BYTES_MAX } from './limits.js';
 import type { DispatcherPorts } from './ports.js';
 import { Reporter } from './reporter.js';
 import { NOT_CANCELLABLE } from './subscription-dispatcher.js';
+import { Suspensions } from './suspensions.js';
 
 export type DispatcherOptions = {
   readonly log: CoordinatorLog;
@@ -21,6 +22,7 @@ export class Dispatcher {
   readonly runtime: CoordinatorRuntime<Buffer, DispatcherMachine>;
   /** Outlives a state machine, because a reload keeps the leader epoch. */
   #reportSequence = 0;
+  readonly #suspensions = new Suspensions();
 
   constructor({ log, clock, ports, tuning }: DispatcherOptions) {
     this.runtime = new CoordinatorRuntime({
@@ -33,6 +35,8 @@ export class Dispatcher {
           ports,
           leaderEpoch,
           reporter: new Reporter(leaderEpoch, () => ++this.#reportSequence),
+          suspensions: this.#suspensions,
+          monotonicMs: () => clock.monotonicMs(),
           wallMs: () => clock.wallMs(),
           stateBytesMax: tuning?.stateBytesMax ?? STATE_BYTES_MAX,
         }),
@@ -41,23 +45,28 @@ export class Dispatcher {
 
   /** `done` may run synchronously. */
   readonly call: CallDispatcher = (method, target, request, done) => {
-    const found = this.#active?.find(target) ?? 'UNAVAILABLE';
-    if (typeof found !== 'string') return found.call(method, request, done);
-    done(found);
-    return NOT_CANCELLABLE;
+    const machine = this.runtime.active;
+    if (machine === null) {
+      done('UNAVAILABLE');
+      return NOT_CANCELLABLE;
+    }
+    const cancel = this.runtime.serve(done, 'INDEFINITE', (respond) =>
+      machine.call(method, target, request, respond),
+    );
+    return cancel ?? NOT_CANCELLABLE;
   };
 
   /** Must be called for each new image. */
   metadataChanged(): void {
-    this.#active?.metadataChanged();
+    if (this.runtime.active !== null) this.runtime.run((machine) => machine.metadataChanged());
   }
 
   /** Like {@link metadataChanged}, for one subscription partition. */
   targetChanged(target: SubscriptionPartition): void {
-    this.#active?.targetChanged(target);
+    if (this.runtime.active !== null) this.runtime.run((machine) => machine.targetChanged(target));
   }
 
-  get #active(): DispatcherMachine | null {
-    return this.runtime.state === 'active' ? this.runtime.machine : null;
+  suspended(): { what: string; reason: string }[] {
+    return this.#suspensions.all.map(({ name, reason }) => ({ what: name, reason }));
   }
 }

@@ -39,6 +39,7 @@ export type DispatcherPorts = {
   targets(): Iterable<SubscriptionPartition>;
   /** `deleted` drops the state, so an image from before the creation must say `unknown`. */
   subscription(target: SubscriptionPartition): Subscription | 'deleted' | 'unknown';
+  topicName(topicId: TopicId): string;
   /** Whether it is fenced or replaced. False while the image is behind its `metadataOffset`. */
   isProcessGone(process: OwnerProcess): boolean;
   /** Asks the coordinator of an atomic commit. False if it does not respond. */

@@ -11,7 +11,7 @@ export type SubscriptionHost = {
   readonly source: MessageSource;
   readonly mover: Mover;
   /** Timers on {@link now}, which is monotonic. */
-  readonly deadlines: Deadlines;
+  readonly deadlines: Pick<Deadlines, 'create' | 'set' | 'cancel'>;
   now(): number;
   wallMs(): WallMs;
   isProcessGone(process: OwnerProcess): boolean;

@@ -55,16 +55,16 @@ export class CheckBack {
 
   /** Returns a function that ends the wait. */
   poll(request: HalfRequest<PollCall>, respond: RespondHalf): (() => void) | undefined {
-    const { clock, limits } = this.#parts;
+    const { clock, limits, context } = this.#parts;
     const poll = { ...request, respond };
     if (this.#serve(poll)) return undefined;
     if (this.#polls.size >= limits.pollsMax) {
       respond({ kind: 'full' });
       return undefined;
     }
-    const end = (): void => {
+    const end = context.guard(() => {
       if (this.#remove(poll)) respond({ kind: 'checks', checks: [] });
-    };
+    });
     this.#polls.set(poll, clock.after(request.call.waitMs, end));
     return end;
   }

@@ -11,16 +11,12 @@ export class HalfCoordinator {
 
   constructor(log: CoordinatorLog, environment: HalfEnvironment, tuning = DEFAULT_RUNTIME_TUNING) {
     // Snapshots hold no bodies, so the state machine decides when the log can be trimmed.
-    const proposeLogStart = (offset: number): void => this.active?.bodies.trimAt(offset);
+    const proposeLogStart = (offset: number): void => this.runtime.active?.bodies.trimAt(offset);
     this.runtime = new CoordinatorRuntime({
       log: Object.assign(Object.create(log) as CoordinatorLog, { proposeLogStart }),
       clock: environment.clock,
       tuning,
       createMachine: (context) => new HalfStateMachine(log, context, environment),
     });
-  }
-
-  get active(): HalfStateMachine | null {
-    return this.runtime.state === 'active' ? this.runtime.machine : null;
   }
 }

@@ -7,6 +7,7 @@ import { LograftError } from '../../base/errors.js';
 import { HALF_MESSAGES_TOPIC } from '../../base/partition-key.js';
 import type { LogRecord } from '../../records/records.js';
 import {
+  guardMover,
   MOVE_MESSAGES_MAX,
   type MoveItem,
   type Mover,
@@ -35,7 +36,8 @@ export class HalfPublisher {
   constructor(parts: HalfParts, onSent: (token: string) => void) {
     this.#onSent = onSent;
     this.#parts = parts;
-    this.#mover = parts.createMover(async (_, serials) => serials.map((s) => this.#read(s)));
+    const mover = parts.createMover(async (_, serials) => serials.map((s) => this.#read(s)));
+    this.#mover = guardMover(mover, parts.context.guard);
   }
 
   start(topic: string): void {

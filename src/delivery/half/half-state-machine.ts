@@ -10,6 +10,7 @@ import type { CoordinatorLog } from '../../coordinator/coordinator-log.js';
 import type { DeltaStateMachine, StateMachineContext } from '../../coordinator/state-machine.js';
 import { readBatchHeader } from '../../records/batch.js';
 import { Committer } from '../atomic/committer.js';
+import type { CallDispatcher } from '../dispatcher-calls.js';
 import { CheckBack } from './check-back.js';
 import { HalfBodies } from './half-bodies.js';
 import {
@@ -29,6 +30,7 @@ import {
   type OpenMessage,
   parseStored,
 } from './half-records.js';
+import { HalfReplay } from './half-replay.js';
 import { HalfStore } from './half-store.js';
 
 /** The approximate size of a message in a snapshot. */
@@ -41,6 +43,7 @@ export class HalfStateMachine implements DeltaStateMachine<HalfChange> {
   readonly committer: Committer;
   readonly #log: CoordinatorLog;
   readonly #store: HalfStore;
+  readonly #replay: HalfReplay;
   readonly #parts: HalfParts;
   readonly #checkBack: CheckBack;
   readonly #publisher: HalfPublisher;
@@ -53,7 +56,11 @@ export class HalfStateMachine implements DeltaStateMachine<HalfChange> {
     this.#log = log;
     this.#store = new HalfStore(environment.limits);
     this.bodies = new HalfBodies(log, context, this.#store);
-    this.#parts = { ...environment, context, store: this.#store, bodies: this.bodies };
+    this.#replay = new HalfReplay(this.#store);
+    const callDispatcher: CallDispatcher = (method, target, request, done) =>
+      environment.callDispatcher(method, target, request, context.guard(done));
+    const { bodies } = this;
+    this.#parts = { ...environment, callDispatcher, context, store: this.#store, bodies };
     this.#checkBack = new CheckBack(this.#parts);
     this.#publisher = new HalfPublisher(this.#parts, (token) => this.committer.maybeFinish(token));
     this.committer = new Committer(log, this.#parts, (lane) => this.#publisher.start(lane));
@@ -76,8 +83,17 @@ export class HalfStateMachine implements DeltaStateMachine<HalfChange> {
     return this.#store.open.size - this.undecidedCount;
   }
 
+  get conflictCount(): number {
+    return this.#replay.conflictCount;
+  }
+
   replay(key: Uint8Array | null): void {
-    this.#store.apply(parseStored(key));
+    this.#replay.apply(parseStored(key));
+  }
+
+  finishLoading(): boolean {
+    this.#replay.finish();
+    return true;
   }
 
   apply(changes: readonly HalfChange[]): null {

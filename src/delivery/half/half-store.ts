@@ -98,7 +98,7 @@ export class HalfStore {
         break;
       case 'publish':
         this.plans.delete(change.topic);
-        for (const serial of change.serials) this.#published(this.mustGetOutgoing(serial));
+        for (const serial of change.serials) this.#close(this.mustGetOutgoing(serial));
         break;
       case 'send':
       case 'commit':
@@ -109,6 +109,20 @@ export class HalfStore {
       default:
         throw new LograftError('CORRUPT', 'a half-message record is of an unknown kind');
     }
+  }
+
+  /** Forgets a message as if it had never been written. */
+  withdraw(message: Outgoing): void {
+    this.#dequeue(message);
+    if ('token' in message) this.commits.removeSend(message);
+    else this.#remove(message);
+  }
+
+  /** Undoes a rollback. */
+  reopen(message: OpenMessage): void {
+    this.#closed.delete(keyOf(message.group, message.id));
+    message.state = 'prepared';
+    this.#add(message);
   }
 
   snapshot(): Buffer {
@@ -155,20 +169,22 @@ export class HalfStore {
     this.unpublished.set(message.topic, waiting.add(message));
   }
 
-  #published(message: Outgoing): void {
+  #dequeue(message: Outgoing): void {
     const waiting = this.unpublished.get(message.topic);
     if (waiting?.delete(message) && waiting.size === 0) this.unpublished.delete(message.topic);
-    if ('token' in message) this.commits.removeSend(message);
-    else this.#close(message);
   }
 
-  #close(message: OpenMessage): void {
+  #close(message: Outgoing): void {
+    this.withdraw(message);
+    if (!('token' in message)) this.#remember(message);
+  }
+
+  #remove(message: OpenMessage): void {
     const group = this.#groups.get(message.group);
     if (group?.byId.delete(message.id)) group.bytes -= message.bodyBytes;
     if (group?.byId.size === 0) this.#groups.delete(message.group);
     this.open.delete(message.serial);
     this.openBytes -= message.bodyBytes;
-    this.#remember(message);
   }
 
   #remember({ group, id, topic, bodyCrc, state, checks }: HalfMessage): void {

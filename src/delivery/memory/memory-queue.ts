@@ -2,11 +2,13 @@
  * One subscription over a log in memory. It runs the same dispatcher as a replicated queue, but a
  * change counts as committed at the end of its loop iteration. Shard thread.
  */
+import { type Guard, guardWith } from '../../base/guard.js';
 import type { Offset } from '../../base/units.js';
 import { type ProduceOutcome, produceFailure } from '../../partition/access.js';
 import { ProducerState } from '../../partition/producers/producer-state.js';
 import { isRejecting } from '../bounds/topic-bounds.js';
 import { freeSpace, sizeOf } from '../dispatcher/backlog.js';
+import { guardHost } from '../dispatcher/guarded-host.js';
 import { STATE_BYTES_MAX } from '../dispatcher/limits.js';
 import { SubscriptionDispatcher } from '../dispatcher/subscription-dispatcher.js';
 import type { SubscriptionHost } from '../dispatcher/subscription-host.js';
@@ -32,6 +34,8 @@ export type MemoryQueueHost = Pick<
   onSelectorError(error: unknown): void;
   /** Asks for a {@link MemoryQueue.step} at the end of this loop iteration. */
   schedule(queue: MemoryQueue): void;
+  /** A step of the queue has thrown. */
+  fail(queue: MemoryQueue, error: unknown): void;
 };
 
 export function appendedAt(baseOffset: Offset): ProduceOutcome {
@@ -41,6 +45,7 @@ export function appendedAt(baseOffset: Offset): ProduceOutcome {
 export class MemoryQueue {
   readonly log = new MemoryLog();
   readonly dispatcher: SubscriptionDispatcher;
+  readonly guard: Guard;
   readonly #host: MemoryQueueHost;
   readonly #source: MemorySource;
   readonly #producers = new ProducerState({ producersMax: PRODUCERS_MAX });
@@ -53,17 +58,20 @@ export class MemoryQueue {
   constructor(subscription: Subscription, host: MemoryQueueHost) {
     const state = new SubscriptionState(subscription, initialState(0), STATE_BYTES_MAX);
     this.#host = host;
-    this.#source = new MemorySource(this.log, host);
-    this.dispatcher = new SubscriptionDispatcher(state, {
+    this.guard = guardWith((error) => host.fail(this, error));
+    const unguarded: SubscriptionHost = {
       ...host,
       key: { topicId: subscription.topicId, partition: 0 },
-      source: this.#source.call,
+      source: (method, request, done) => this.#source.call(method, request, done),
       // Its consumers run in this process.
       isProcessGone: () => false,
       wake: () => host.schedule(this),
       afterCommit: (then) => this.#afterCommit.push(then),
       writeNow: () => host.schedule(this),
-    });
+    };
+    const guarded = guardHost(unguarded, this.guard);
+    this.#source = new MemorySource(this.log, { ...host, deadlines: guarded.deadlines });
+    this.dispatcher = new SubscriptionDispatcher(state, guarded);
   }
 
   /** Appends a batch unless it is a repeat. A move was checked as it was planned. */

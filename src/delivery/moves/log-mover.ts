@@ -49,7 +49,7 @@ export class LogMover implements Mover {
     const waitsMs = [...ELECTION_WAITS_MS];
     let cancel: CancelTimer;
     const attempt = (): void => {
-      cancel = this.#run(() => this.#plan(source, taken), finish);
+      cancel = this.#run(() => this.#planOrRefuse(source, taken), finish);
     };
     const finish = (planned: PlannedMove): void => {
       const waitMs = lacksOnlyLeaders(planned) ? waitsMs.shift() : undefined;
@@ -68,7 +68,7 @@ export class LogMover implements Mover {
     let retryMs = RETRY_MS_MIN;
     let cancel: CancelTimer;
     const attempt = (): void => {
-      cancel = this.#run(() => execution.attempt(), finish);
+      cancel = this.#run(() => execution.attempt().catch((error) => this.#report(error)), finish);
     };
     const finish = (result: MoveResult | string): void => {
       if (typeof result === 'string') {
@@ -96,6 +96,24 @@ export class LogMover implements Mover {
     return () => {
       isCancelled = true;
     };
+  }
+
+  /** Planning changes nothing, so an exception only refuses the message that has caused it. */
+  async #planOrRefuse(source: PartitionKey, items: MoveItem[]): Promise<PlannedMove> {
+    try {
+      return await this.#plan(source, items);
+    } catch (error) {
+      const reason = this.#report(error);
+      if (items.length > 1) return this.#planOrRefuse(source, items.slice(0, 1));
+      const refused = items.map(({ offset }) => ({ offset, reason }));
+      return { plan: null, offsets: [], gone: [], refused };
+    }
+  }
+
+  /** Returns the reason for a refusal or a retry. */
+  #report(error: unknown): string {
+    this.#environment.reportError('task', error, { task: 'move' });
+    return "an unexpected error occurred; see the node's log";
   }
 
   async #plan({ topicId, partition }: PartitionKey, items: MoveItem[]): Promise<PlannedMove> {

@@ -2,6 +2,7 @@
 import type { TimerClock } from '../../base/clock.js';
 import type { PartitionKey } from '../../base/partition-key.js';
 import type { Offset, TopicId } from '../../base/units.js';
+import type { ReportError } from '../../observability/contained-errors.js';
 import type { Warn } from '../../observability/rate-limited-warning.js';
 import type { Checksum } from '../../records/batch.js';
 import type { LogRecord } from '../../records/records.js';
@@ -35,6 +36,7 @@ export type MoveEnvironment = {
   readonly routing: Routing;
   readonly read: ReadMessages;
   readonly warn: Warn;
+  readonly reportError: ReportError;
   /** Limits how many steps hold message bodies at once. */
   limit<T>(step: () => Promise<T>): Promise<T>;
   topicName(topicId: TopicId): string | undefined;

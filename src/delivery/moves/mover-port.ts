@@ -8,6 +8,7 @@
  * A Mover serves one state machine instance. Its callbacks are never synchronous, and do not run
  * after cancelling.
  */
+import type { Guard } from '../../base/guard.js';
 import type { PartitionKey } from '../../base/partition-key.js';
 import type { Offset, WallMs } from '../../base/units.js';
 import type { DeadLetterExchange } from '../subscription.js';
@@ -84,3 +85,10 @@ export type Mover = {
    */
   execute(plan: MovePlan, done: (result: MoveResult) => void): () => void;
 };
+
+export function guardMover(mover: Mover, guard: Guard): Mover {
+  return {
+    plan: (source, items, done) => mover.plan(source, items, guard(done)),
+    execute: (plan, done) => mover.execute(plan, guard(done)),
+  };
+}

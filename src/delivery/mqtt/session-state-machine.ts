@@ -16,9 +16,10 @@ import {
   parseSessionRecord,
   type SessionChange,
 } from './session-records.js';
+import { SessionReplay } from './session-replay.js';
 import { addedBytes, willBytes } from './session-sizes.js';
 import { contentOf, type Session, SessionStore } from './session-store.js';
-import { type WillPorts, WillPublisher } from './will-publisher.js';
+import { guardWillPorts, type WillPorts, WillPublisher } from './will-publisher.js';
 
 /** The approximate size of a change, which relates the state to the length of the log. */
 const RECORD_BYTES = 200;
@@ -36,7 +37,7 @@ export class SessionStateMachine implements DeltaStateMachine<SessionChange> {
   readonly encode = encodeSessionChange;
   readonly #context: StateMachineContext<SessionChange>;
   readonly #environment: SessionEnvironment;
-  #store = new SessionStore();
+  readonly #replay = new SessionReplay();
   /** Applied to the store, because the next call depends on them, and not yet written. */
   #unwritten: SessionChange[] = [];
   /** On the wall clock, which continues across leaders. */
@@ -61,8 +62,27 @@ export class SessionStateMachine implements DeltaStateMachine<SessionChange> {
     return this.liveBytes / RECORD_BYTES;
   }
 
+  get conflictCount(): number {
+    return this.#replay.conflictCount;
+  }
+
+  get #store(): SessionStore {
+    return this.#replay.store;
+  }
+
   replay(_key: Uint8Array | null, value: Uint8Array | null): void {
-    this.#store.apply(parseSessionRecord(value));
+    this.#replay.apply(parseSessionRecord(value));
+  }
+
+  finishLoading(): boolean {
+    this.#replay.finish(this.#environment.clock.wallMs());
+    return true;
+  }
+
+  /** Without the fields that a snapshot at an earlier feature level has dropped. */
+  describeState(): Map<string, string> {
+    this.#replay.flush();
+    return new Map([['state', JSON.stringify(this.#store.snapshot())]]);
   }
 
   /** See {@link #unwritten}. */
@@ -75,14 +95,15 @@ export class SessionStateMachine implements DeltaStateMachine<SessionChange> {
   }
 
   restore(snapshot: Buffer): void {
-    this.#store = SessionStore.restore(parseSessionRecord(snapshot));
+    this.#replay.restore(SessionStore.restore(parseSessionRecord(snapshot)));
   }
 
   activate(): void {
     const { clock, limits, wills } = this.#environment;
     const context = this.#context;
     const store = this.#store;
-    const parts = { context, store, clock, ports: wills, bytesMax: limits.bytesMax };
+    const ports = guardWillPorts(wills, context.guard);
+    const parts = { context, store, clock, ports, bytesMax: limits.bytesMax };
     this.#willPublisher = new WillPublisher({
       ...parts,
       write: (changes, done) => {

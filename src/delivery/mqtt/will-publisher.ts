@@ -10,11 +10,17 @@
 import { asBuffer } from '../../base/as-buffer.js';
 import type { Clock } from '../../base/clock.js';
 import type { Deadline } from '../../base/deadlines.js';
+import type { Guard } from '../../base/guard.js';
 import { MQTT_SESSIONS_TOPIC } from '../../base/partition-key.js';
 import type { StateMachineContext } from '../../coordinator/state-machine.js';
 import type { LogRecord } from '../../records/records.js';
 import type { ReadMessages } from '../moves/move-environment.js';
-import { MOVE_MESSAGES_MAX, type Mover, type PlannedMove } from '../moves/mover-port.js';
+import {
+  guardMover,
+  MOVE_MESSAGES_MAX,
+  type Mover,
+  type PlannedMove,
+} from '../moves/mover-port.js';
 import type { PendingWill, SessionChange, WillPlan } from './session-records.js';
 import { willBytes } from './session-sizes.js';
 import type { SessionStore } from './session-store.js';
@@ -47,6 +53,20 @@ export type WillPorts = {
   forget(will: PendingWill): void;
   reportDropped(count: number, reason: string): void;
 };
+
+export function guardWillPorts(ports: WillPorts, guard: Guard): WillPorts {
+  return {
+    hasPlans: () => ports.hasPlans(),
+    createMover: (read) => guardMover(ports.createMover(read), guard),
+    findInvalid: (wills, done) => ports.findInvalid(wills, guard(done)),
+    recordOf: (will) => ports.recordOf(will),
+    fenceRetained: (done) => ports.fenceRetained(guard(done)),
+    retain: (wills, token, done) => ports.retain(wills, token, guard(done)),
+    publishDirectly: (will, done) => ports.publishDirectly(will, guard(done)),
+    forget: (will) => ports.forget(will),
+    reportDropped: (count, reason) => ports.reportDropped(count, reason),
+  };
+}
 
 export type WillParts = {
   readonly context: StateMachineContext<SessionChange>;

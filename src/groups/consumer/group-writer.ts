@@ -25,6 +25,10 @@ export class GroupWriter {
     this.#append = append;
   }
 
+  get hasAnyBacklog(): boolean {
+    return this.#backlogs.size > 0;
+  }
+
   /** While true, the group's classic record must also be written here, or a retry could undo it. */
   hasBacklog(groupId: string): boolean {
     return this.#backlogs.has(groupId);

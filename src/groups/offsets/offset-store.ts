@@ -16,8 +16,6 @@ type Slot = {
   newest: CommittedOffset | null;
   /** The values of the appends that have not completed, in order. Null if there are none. */
   inFlight: (CommittedOffset | null)[] | null;
-  /** The last append to complete has failed, and may still replace `committed` in the log. */
-  hasFailed: boolean;
 };
 
 type Topics = Map<string, Map<number, Slot>>;
@@ -67,7 +65,7 @@ export class OffsetStore {
   /** The committed value, unless another may follow it in the log. */
   certain(key: OffsetKey): CommittedOffset | null {
     const slot = this.#slot(key);
-    return slot?.inFlight === null && !slot.hasFailed ? slot.committed : null;
+    return slot?.inFlight === null ? slot.committed : null;
   }
 
   /** Topics and partitions with a committed offset, in the order of their first commit. */
@@ -105,19 +103,16 @@ export class OffsetStore {
     this.#setNewest(key, slot, value);
   }
 
-  /** Completes an append. Successful appends complete in order. */
+  /** Completes an append. It has committed, in order, or the log has refused it. */
   settled(key: OffsetKey, value: CommittedOffset | null, isCommitted: boolean): void {
     const slot = this.#slot(key);
     assert(slot !== undefined && slot.inFlight !== null, 'an offset commit completed twice');
     if (isCommitted) slot.committed = value;
-    slot.hasFailed = !isCommitted;
     const { inFlight } = slot;
     inFlight.splice(isCommitted ? inFlight.indexOf(value) : inFlight.lastIndexOf(value), 1);
     this.#inFlight -= 1;
     if (inFlight.length > 0) return this.#setNewest(key, slot, inFlight.at(-1) ?? null);
     slot.inFlight = null;
-    // A failed append may still commit, but it was not acknowledged. The last value known to be
-    // committed applies until the next load.
     this.#setNewest(key, slot, slot.committed);
     this.#dropIfUnused(key, slot);
   }
@@ -140,7 +135,7 @@ export class OffsetStore {
     if (partitions === undefined) topics.set(topic, (partitions = new Map()));
     let slot = partitions.get(partition);
     if (slot === undefined) {
-      slot = { committed: null, newest: null, inFlight: null, hasFailed: false };
+      slot = { committed: null, newest: null, inFlight: null };
       partitions.set(partition, slot);
     }
     return slot;

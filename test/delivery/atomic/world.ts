@@ -69,7 +69,7 @@ export class World {
   call(call: AtomicCall, done: (response: AtomicResponse) => void): void {
     const unavailable: AtomicResponse = { kind: 'unavailable' };
     const serve = (respond: typeof done): void => {
-      const { active } = this.half.coordinator;
+      const { active } = this.half.coordinator.runtime;
       if (active === null) respond(unavailable);
       else active.committer.serve(call, respond);
     };

@@ -209,6 +209,7 @@ export class Harness {
           startOffsets: [0],
           policy: this.policy,
         },
+      topicName: (topicId) => topicId,
       isProcessGone: ({ nodeId }) => nodeId === this.image.goneNodeId,
       isCommitAborted: (token, done) => this.askCoordinator(token, done),
       source: () => (method, request, done) => {

@@ -99,7 +99,7 @@ test('an old message keeps its body in the log, without keeping the log', async 
   await h.tick(250, 3);
   assert.is(h.partition.logStartOffset, 21);
   h.failOver();
-  assert.ok((h.coordinator.active?.snapshot().length ?? Infinity) < 2_000);
+  assert.ok((h.coordinator.runtime.active?.snapshot().length ?? Infinity) < 2_000);
   assert.equal(h.ask(commit('old'), commit('3')), ['committed', 'rolled-back']);
   await h.tick();
   assert.equal(h.values('orders'), ['x'.repeat(50_000)]);

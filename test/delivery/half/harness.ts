@@ -57,7 +57,9 @@ export class HalfHarness extends FakeCluster {
   send(call: HalfCall, { group = 'shop', principal = 'ann' } = {}): string[] {
     const responses: string[] = [];
     const request = { group, requester: { principal, host: '127.0.0.1' }, call };
-    this.coordinator.active?.serve(request, (response) => responses.push(summarize(response)));
+    this.coordinator.runtime.active?.serve(request, (response) =>
+      responses.push(summarize(response)),
+    );
     return responses;
   }
 

@@ -26,7 +26,7 @@ class FakeLog {
   readonly replica = { isServing: true, highWatermark: 0 };
   freeBytes = Infinity;
 
-  refusalOf() {
+  refusalOfMove() {
     return null;
   }
 
@@ -106,6 +106,9 @@ export class FakeCluster {
       crc: () => 0,
       routing: TOPIC_ROUTING,
       warn: () => {},
+      reportError: (_domain, error) => {
+        throw error;
+      },
       limit: concurrencyLimit(1),
       read: async ({ topicId, partition }, offsets) =>
         offsets.map((offset) => this.log(nameOf(topicId), partition).records[offset] ?? null),

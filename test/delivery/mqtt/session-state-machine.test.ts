@@ -215,4 +215,36 @@ test('under random calls, only the last connection writes and a reload changes n
   assert.is(host.machine.liveBytes, 0);
 });
 
+test('a log in which version 0.2.0 has repeated a request loads with the state that it served', () => {
+  const scripts: Record<string, (h: Harness, sessionEpoch: number) => SessionCall> = {
+    disconnect: (_, sessionEpoch) => ({ ...disconnect(true), clientId: 'c', sessionEpoch }),
+    'final disconnect': (_, sessionEpoch) => ({
+      ...disconnect(false, 0),
+      clientId: 'c',
+      sessionEpoch,
+    }),
+    connect: (h) => h.connectCall({ clientId: 'other', will: will('other') }),
+    takeover: (h) => h.connectCall({ will: will('second') }),
+  };
+  for (const [name, script] of Object.entries(scripts)) {
+    const h = new Harness();
+    const { partition } = h.host;
+    const first = h.send(h.connectCall({ will: will('first') })) as Connected;
+    const call = script(h, first.sessionEpoch);
+    partition.isInstant = false;
+    h.send(call);
+    h.host.resumeWithoutTail();
+    partition.isInstant = true;
+    h.send(call);
+    h.send(h.connectCall({ clientId: 'later', will: will('later') }));
+    h.send(h.connectCall({ clientId: 'later' }));
+    const [served, published] = [h.host.machine.describeState(), [...h.wills]];
+    h.host.failOver();
+    assert.is(h.host.machine.conflictCount, 1, name);
+    assert.equal(h.host.machine.describeState(), served, name);
+    h.host.advance(1);
+    assert.equal(h.wills, published, name);
+  }
+});
+
 test.run();

@@ -71,7 +71,7 @@ test('a client beyond the limit becomes a member when another leaves', () => {
   assert.ok(bench.clientIds().includes('extra'));
 });
 
-test('an unchanged offset is written only when it is old, or its last write failed', () => {
+test('an unchanged offset is written only when it is old, or another may have replaced it', () => {
   const bench = new ClientBench();
   const { partition } = bench;
   const writesOf = (offset: number): number => {
@@ -85,6 +85,8 @@ test('an unchanged offset is written only when it is old, or its last write fail
   partition.isInstant = false;
   writesOf(9);
   partition.timeOut();
+  partition.commit();
+  bench.pass(1_000);
   assert.is(writesOf(4), 1);
 });
 

@@ -28,6 +28,7 @@ import type {
 import type { TopicCatalog } from '#src/groups/offsets/topic-identity.js';
 import { crc32c } from '#src/native/crc32c.js';
 import type { Partition } from '#src/partition/partition.js';
+import { strictSupervisor } from '../../coordinator/strict-supervisor.js';
 import { catalogAt } from '../../groups/topic-catalog.js';
 import { branchLogger } from '../node-parts.js';
 import type { SimNode } from '../sim-node.js';
@@ -92,6 +93,7 @@ export class NodeGroups {
         after: (ms, run) => this.#after(ms, run),
       },
       catalog: () => this.#catalog,
+      supervisor: strictSupervisor(),
       settings: {
         groupMinSessionTimeoutMs: 1,
         groupMaxSessionTimeoutMs: DAY_MS,
