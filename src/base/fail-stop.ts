@@ -8,6 +8,19 @@ import { guardWith } from './guard.js';
 
 const fatalErrors = new WeakSet<Error>();
 
+type Stop = (error: Error) => void;
+
+let stop: Stop = (error) => {
+  throw error;
+};
+
+/** For nodes that share a process, which must not end. Returns the replaced function. */
+export function redirectFailStop(target: Stop): Stop {
+  const replaced = stop;
+  stop = target;
+  return replaced;
+}
+
 /**
  * Ends the process from a microtask, so that the callbacks of native code that are due in the same
  * turn still run. Returns the error, for a caller that has to throw it.
@@ -16,9 +29,8 @@ export function failStop(thrown: unknown): Error {
   const error = thrown instanceof Error ? thrown : new Error(String(thrown));
   if (fatalErrors.has(error)) return error;
   fatalErrors.add(error);
-  queueMicrotask(() => {
-    throw error;
-  });
+  const target = stop;
+  queueMicrotask(() => target(error));
   return error;
 }
 

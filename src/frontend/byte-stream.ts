@@ -3,7 +3,6 @@
  * request starts a WebSocket handshake, and only then is `ws` loaded. The owner must limit the time
  * until its protocol's first packet, which also limits the handshake. Shard thread.
  */
-import { systemClock } from '../base/clock.js';
 import { HTTP_HEADER_BYTES_MAX } from '../base/limits.js';
 import type { BrokerConfig } from '../config/config.js';
 import { type ConnectionId, type Sockets, TLS_ON_PLAINTEXT } from '../native/sockets.js';
@@ -233,6 +232,6 @@ export class ByteStream {
       if (isIdle || checksLeft === 0) this.destroy();
       else this.#closeWhenIdle(checksLeft - 1);
     };
-    systemClock.after(CLOSE_CHECK_MS, this.#boundary.guard(check));
+    this.#boundary.clock.after(CLOSE_CHECK_MS, check);
   }
 }

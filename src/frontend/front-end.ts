@@ -37,6 +37,17 @@ export type ShardHost = {
   readonly counters: ShardCounters;
   readonly sockets: Sockets;
   /**
+   * Reads from a log range's file, and returns the byte count. The descriptor of a range is valid
+   * only here and in `sockets.writeRange`, because the disk may be in memory. Throws errno errors.
+   */
+  readonly readAt: (
+    fd: number,
+    filePosition: number,
+    bytes: Uint8Array,
+    start: number,
+    length: number,
+  ) => number;
+  /**
    * Moves a connection with no pending output to the main thread, with its session and unprocessed
    * input, which the caller must own and not use again. Returns false if the connection has already
    * closed; only then does `onClosed` follow.

@@ -2,6 +2,7 @@
  * One listener of a test node. It is bound before the node starts, because the node advertises the
  * port, and closed while the node is down, so that connections are refused.
  */
+import { closeSync } from 'node:fs';
 import { SocketLayer } from '../native/sockets.js';
 
 const SLAB_BYTES = 4 * 1024;
@@ -10,8 +11,8 @@ const NOTHING_READ = { frameBytesMax: 1, outboundBytesMax: 1, slabBytes: SLAB_BY
 
 export class ClientPort {
   readonly port: number;
-  /** Receives each accepted descriptor. Must be set before the next event loop iteration. */
-  onAccepted: (fd: number) => void = () => undefined;
+  /** Receives each accepted descriptor. Until it is set, connections are closed. */
+  onAccepted: (fd: number) => void = closeSync;
   isClosed = false;
   readonly #layer: SocketLayer;
 
@@ -23,7 +24,7 @@ export class ClientPort {
     this.#layer = new SocketLayer({
       ...NOTHING_READ,
       handler: {
-        onAccepted: (fd) => this.onAccepted(fd),
+        onAccepted: (fd) => (this.isClosed ? closeSync(fd) : this.onAccepted(fd)),
         onFrame: () => undefined,
         onTurnEnd: () => undefined,
         onOpened: () => undefined,

@@ -3,6 +3,7 @@
  * breakpoint or a busy machine. Advancing it fires all due timers in order, without waiting.
  */
 import { type TimerClock, type CancelTimer, systemClock } from '../base/clock.js';
+import { redirectFailStop } from '../base/fail-stop.js';
 import type { MonotonicMs, WallMs } from '../base/units.js';
 import { EventHeap } from './event-heap.js';
 
@@ -135,14 +136,45 @@ export class ClusterClock {
   }
 }
 
-/** The clock of one incarnation of a node. Stopping it cancels all its timers. */
+/** The error handlers of this thread's running nodes. */
+const runningNodes = new Set<(error: unknown) => void>();
+
+/** For a fatal error in a promise or an HTTP handler, whose node is unknown. */
+function crashAllNodes(error: Error): void {
+  if (runningNodes.size === 0) process.emitWarning(error);
+  for (const crash of [...runningNodes]) crash(error);
+}
+
+/** The clock of one incarnation of a node. Once stopped, it runs nothing and holds no timer. */
 export class NodeClock implements TimerClock {
   readonly #clock: ClusterClock;
   readonly #waiting = new Set<CancelTimer>();
+  readonly #onError: (error: unknown) => void;
   #isStopped = false;
 
-  constructor(clock: ClusterClock) {
+  /** `onError` receives what a callback throws, which would end the process of a real node. */
+  constructor(clock: ClusterClock, onError: (error: unknown) => void) {
     this.#clock = clock;
+    this.#onError = onError;
+    runningNodes.add(onError);
+    redirectFailStop(crashAllNodes);
+  }
+
+  get isStopped(): boolean {
+    return this.#isStopped;
+  }
+
+  /** Runs code of the node at once. */
+  run(callback: () => void): void {
+    if (this.#isStopped) return;
+    const outer = redirectFailStop(this.#onError);
+    try {
+      callback();
+    } catch (error) {
+      this.#onError(error);
+    } finally {
+      redirectFailStop(outer);
+    }
   }
 
   monotonicMs(): MonotonicMs {
@@ -158,9 +190,10 @@ export class NodeClock implements TimerClock {
    * their requests expired during an advance.
    */
   after(ms: number, run: () => void): CancelTimer {
+    if (this.#isStopped) return () => undefined;
     const cancel = systemClock.after(ms, () => {
       this.#waiting.delete(cancel);
-      run();
+      this.run(run);
     });
     this.#waiting.add(cancel);
     return () => {
@@ -173,7 +206,7 @@ export class NodeClock implements TimerClock {
   wake(ms: number, run: () => void): CancelTimer {
     let isCancelled = false;
     this.#clock.at(this.monotonicMs() + ms, () => {
-      if (!isCancelled && !this.#isStopped) run();
+      if (!isCancelled) this.run(run);
     });
     return () => {
       isCancelled = true;
@@ -182,13 +215,12 @@ export class NodeClock implements TimerClock {
 
   /** Bound, so that it can be passed as a callback. */
   readonly soon = (run: () => void): void => {
-    this.#clock.soon(() => {
-      if (!this.#isStopped) run();
-    });
+    this.#clock.soon(() => this.run(run));
   };
 
   stop(): void {
     this.#isStopped = true;
+    runningNodes.delete(this.#onError);
     for (const cancel of this.#waiting) cancel();
   }
 }

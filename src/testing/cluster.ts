@@ -167,6 +167,7 @@ export class Cluster {
       () => this.#unsettled() === null,
       () => this.#unsettled() as string,
     );
+    this.#throwIfCrashed();
   }
 
   async close(): Promise<void> {
@@ -182,7 +183,14 @@ export class Cluster {
     const { settings, setNames } = this.#chosen;
     const levelMin = setNames.has('log.level') ? LOG_LEVELS.indexOf(settings['log.level']) : 0;
     const log = (line: LogLine): void => {
-      if (LOG_LEVELS.indexOf(line.level) >= levelMin) onLog?.(line);
+      try {
+        if (LOG_LEVELS.indexOf(line.level) >= levelMin) onLog?.(line);
+      } catch (error) {
+        // The user's own error, such as a failed assertion, must not unwind through the node.
+        queueMicrotask(() => {
+          throw error;
+        });
+      }
     };
     const node = new TestNode({
       nodeId,
@@ -252,11 +260,22 @@ export class Cluster {
   async #until(isDone: () => boolean, why: () => string): Promise<void> {
     for (let waitedMs = 0; !isDone(); waitedMs += POLL_MS) {
       if (this.#isClosed) throw new LograftError('CLOSED', 'this cluster was closed meanwhile');
+      this.#throwIfCrashed();
       if (waitedMs >= SETTLE_MS_MAX) {
         const hint = 'a majority of its nodes must run and reach each other: start() and heal()';
         throw new LograftError('TIMED_OUT', why(), hint);
       }
       await this.#clock.advance(POLL_MS);
+    }
+  }
+
+  #throwIfCrashed(): void {
+    for (const { nodeId, crash } of this.#nodes) {
+      if (crash === null) continue;
+      const message = `node ${nodeId} crashed: ${crash.message}`;
+      throw new LograftError('NOT_RUNNING', message, `start(${nodeId}) starts it`, {
+        cause: crash,
+      });
     }
   }
 

@@ -6,7 +6,7 @@
 import { assert } from '../base/assert.js';
 import type { NodeId } from '../base/units.js';
 import { type ConnectionId, SocketLayer, type SocketLayerOptions } from '../native/sockets.js';
-import type { Sockets } from '../native/sockets.js';
+import type { SocketHandler, Sockets } from '../native/sockets.js';
 import type { SocketCounters } from '../native/socket-counters.js';
 import { toCounters } from '../native/socket-counters.js';
 import type { ClientPort } from './client-port.js';
@@ -228,8 +228,9 @@ export class NodeSockets implements Sockets, WireOwner {
   }
 
   #layer(): Sockets {
-    assert(!this.#isDestroyed, 'sockets are not used after destroy');
     this.#clients ??= this.#o.tls?.sockets(this.#o) ?? new SocketLayer(this.#o);
+    // A destroyed layer ignores late calls, and closes a descriptor that it is given.
+    if (this.#isDestroyed) this.#clients.destroy();
     return this.#clients;
   }
 }
@@ -237,4 +238,17 @@ export class NodeSockets implements Sockets, WireOwner {
 /** The length of the first frame with its prefix, or 0 if the prefix is incomplete. */
 function framedLength(bytes: Buffer): number {
   return bytes.length < LENGTH_BYTES ? 0 : LENGTH_BYTES + bytes.readInt32BE(0);
+}
+
+/** Passes every event through `run`. */
+export function guardHandler(handler: SocketHandler, run: (event: () => void) => void) {
+  return {
+    onFrame: (...args) => run(() => handler.onFrame(...args)),
+    onTurnEnd: () => run(() => handler.onTurnEnd()),
+    onOpened: (id) => run(() => handler.onOpened(id)),
+    onAccepted: (fd, listenerId) => run(() => handler.onAccepted(fd, listenerId)),
+    onClosed: (id, reason) => run(() => handler.onClosed(id, reason)),
+    onReadEnded: (id) => run(() => handler.onReadEnded?.(id)),
+    onDrained: (id) => run(() => handler.onDrained(id)),
+  } satisfies Required<SocketHandler>;
 }

@@ -115,7 +115,8 @@ export type TestCluster = {
   heal(): void;
   /**
    * Advances the clock until every partition has a running leader. After a minute of cluster time,
-   * throws TIMED_OUT naming one that has none.
+   * throws TIMED_OUT naming one that has none. Throws NOT_RUNNING while a node is down because it
+   * crashed.
    */
   settle(): Promise<void>;
   /** Kills all nodes and releases their ports and timers. */

@@ -1,7 +1,9 @@
 /**
  * One node of a test cluster: an in-memory disk that survives restarts, and the production broker
- * running on it.
+ * running on it. An exception that would end a real node's process kills only this node.
  */
+import { channel } from 'node:diagnostics_channel';
+import { LograftError } from '../base/errors.js';
 import type { Prng } from '../base/prng.js';
 import type { NodeId } from '../base/units.js';
 import { type RunningBroker, startBroker } from '../broker/broker.js';
@@ -11,12 +13,13 @@ import { type Machine, thisMachine } from '../broker/runtime/machine.js';
 import type { NodeDirectory } from '../broker/node/node-directory.js';
 import { slowWritesLogger } from '../broker/runtime/metered-disk.js';
 import { WriteBehind } from '../log/disk/write-behind.js';
+import { CONTAINED_ERROR_CHANNEL } from '../observability/contained-errors.js';
 import type { Logger } from '../observability/logger.js';
 import { ClientPort } from './client-port.js';
 import { type ClusterClock, NodeClock } from './cluster-clock.js';
 import { localShards } from './local-shards.js';
 import { MemoryDisk } from './memory-disk.js';
-import { NodeSockets } from './node-sockets.js';
+import { guardHandler, NodeSockets } from './node-sockets.js';
 import type { PeerWires, WireEnd } from './peer-wires.js';
 
 export type TestNodeOptions = {
@@ -30,7 +33,7 @@ export type TestNodeOptions = {
   readonly logger: (fields: object) => Logger;
 };
 
-/** Far above real descriptors, so that passing one to the OS by mistake fails. */
+/** Above Linux's highest descriptor, so that none can name a file of the user's process. */
 const FIRST_FD = 2 ** 30;
 
 export class TestNode {
@@ -40,6 +43,8 @@ export class TestNode {
   readonly #disk: MemoryDisk;
   /** Simulated sync latency. */
   syncMs = 0;
+  /** The exception that killed the node, until it starts again. */
+  crash: Error | null = null;
   /** When the disk becomes idle. It runs one operation at a time. */
   #diskFreeMs = 0;
   #clientPorts: readonly ClientPort[];
@@ -56,7 +61,9 @@ export class TestNode {
     this.#disk = new MemoryDisk({
       root: this.directory,
       firstFd: FIRST_FD,
-      schedule: (run) => {
+      schedule: (operation) => {
+        const owner = this.#incarnation?.clock;
+        const run = owner === undefined ? operation : () => owner.run(operation);
         if (this.syncMs === 0 && this.#diskFreeMs <= clock.monotonicMs()) return clock.soon(run);
         this.#diskFreeMs = Math.max(this.#diskFreeMs, clock.monotonicMs()) + this.syncMs;
         clock.at(this.#diskFreeMs, run);
@@ -88,25 +95,33 @@ export class TestNode {
   async start(config: BrokerConfig): Promise<void> {
     const { host, clock } = this.#o;
     if (this.#clientPorts[0]?.isClosed) this.#clientPorts = bindAll(host, this.ports);
-    const incarnation: Incarnation = { clock: new NodeClock(clock), sockets: [], broker: null };
+    const nodeClock = new NodeClock(clock, (error) => this.#onCrash(incarnation, error));
+    const incarnation: Incarnation = { clock: nodeClock, releases: [], broker: null };
     const machine = this.#machine(incarnation);
     this.#incarnation = incarnation;
+    this.crash = null;
     try {
       incarnation.broker = await startBroker(config, {
         machine,
-        openDirectory: (path) => this.#openDirectory(path),
-        startShards: localShards(machine),
+        openDirectory: (path) => {
+          // The broker has only loaded code so far.
+          if (!nodeClock.isStopped) return this.#openDirectory(path);
+          throw new LograftError('NOT_RUNNING', `node ${this.nodeId} was killed as it started`);
+        },
+        startShards: localShards(machine, (release) => incarnation.releases.push(release)),
       });
     } catch (error) {
-      this.kill();
+      if (this.#incarnation === incarnation) this.kill();
       throw error;
     }
   }
 
-  /** Stops gracefully, transferring leadership first. */
+  /** Stops gracefully, transferring leadership first. A kill ends the wait. */
   async stop(): Promise<void> {
-    await this.#incarnation?.broker?.close();
-    this.kill();
+    const incarnation = this.#incarnation;
+    const killed = new Promise<void>((resolve) => incarnation?.releases.push(resolve));
+    await Promise.race([incarnation?.broker?.close(), killed]);
+    if (this.#incarnation === incarnation) this.kill();
   }
 
   /** Like `kill -9`: completed writes are kept, and pending operations never finish. */
@@ -115,13 +130,24 @@ export class TestNode {
     for (const port of this.#clientPorts) port.close();
     this.#incarnation?.clock.stop();
     this.#incarnation?.broker?.dropMainClients();
-    for (const sockets of this.#incarnation?.sockets ?? []) sockets.destroy();
+    for (const release of this.#incarnation?.releases ?? []) release();
     this.#incarnation = null;
     wires.closeAll(this.nodeId);
     this.#disk.crash('all', random);
   }
 
-  #machine({ clock, sockets }: Incarnation): Machine {
+  #onCrash(incarnation: Incarnation, thrown: unknown): void {
+    if (this.#incarnation !== incarnation) return;
+    const crash = thrown instanceof Error ? thrown : new Error(String(thrown));
+    this.crash = crash;
+    const stack = crash.stack ?? crash.message;
+    this.#o.logger({}).error({ stack }, 'the node crashed');
+    channel(CONTAINED_ERROR_CHANNEL).publish({ domain: 'node', stack });
+    process.emitWarning(`node ${this.nodeId} crashed: ${stack}`, 'LograftWarning');
+    this.kill();
+  }
+
+  #machine({ clock, releases }: Incarnation): Machine {
     const { nodeId, wires, logger } = this.#o;
     const inTransit = new Map<number, WireEnd>();
     const readRange: Machine['readRange'] = (fd, filePosition, length) =>
@@ -138,11 +164,14 @@ export class TestNode {
         const { soon } = clock;
         const clientPorts = this.#clientPorts;
         const parts = { nodeId, wires, inTransit, clientPorts, soon, readRange };
-        const made = new NodeSockets({ ...options, ...parts, tls });
-        sockets.push(made);
+        const handler = guardHandler(options.handler, (event) => clock.run(event));
+        const made = new NodeSockets({ ...options, ...parts, handler, tls });
+        releases.push(() => made.destroy());
         return made;
       },
       readRange,
+      readAt: (fd, filePosition, bytes, start, length) =>
+        this.#disk.readFd(fd, filePosition, length).copy(bytes, start),
       frontEnds: thisMachine.frontEnds,
       codecs: thisMachine.codecs,
       cleaner: (disk) => threadCleaner(disk, clock),
@@ -184,6 +213,7 @@ function bindAll(host: string, ports: readonly number[]): ClientPort[] {
 /** State that is discarded when the node stops. */
 type Incarnation = {
   readonly clock: NodeClock;
-  readonly sockets: NodeSockets[];
+  /** Run by a kill, in place of the OS closing a process's descriptors. */
+  readonly releases: (() => void)[];
   broker: RunningBroker | null;
 };

@@ -127,6 +127,18 @@ export const BANS: readonly Ban[] = [
     instead: 'tick() and a Clock from the caller',
   },
   {
+    pattern: /(?<![.\w])set(Timeout|Interval)\((?![^;]*\.unref\(\))|\bsystemClock\.(after|wake)\b/g,
+    within: /^src\/(broker|coordinator|delivery|frontend|groups|partition|service)\//,
+    except: /^src\/broker\/node\/supervision\.ts$|\/authorize-routes\.ts$/,
+    instead: "the node's clock.after, whose timers end with an in-process node",
+  },
+  {
+    pattern: /\bnative\/(files|descriptors)\.js/g,
+    within: /^src\/(coordinator|delivery|frontend|groups|partition|replication|service)\//,
+    seesComments: true,
+    instead: 'readAt or readRange of the host: a file of lograft/testing has no OS descriptor',
+  },
+  {
     pattern: /\b(async|await|Promise)\b/g,
     within: /^src\/raft\//,
     instead: 'a Ready that says what to do next; Raft is a value',

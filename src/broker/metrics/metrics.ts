@@ -2,7 +2,7 @@
  * Serves the node's metrics. Threads only update counters in shared memory; the formatting code
  * loads on the first scrape. Concurrent scrapes share one result. Runs on the main thread.
  */
-import type { Clock } from '../../base/clock.js';
+import type { TimerClock } from '../../base/clock.js';
 import type { PartitionKey } from '../../base/partition-key.js';
 import type { NodeId, Offset } from '../../base/units.js';
 import type { ClusterImage } from '../../control/image/image.js';
@@ -28,7 +28,7 @@ export type MetricsOptions = {
   readonly certificates: () => CertificateStatus | undefined;
   readonly connections: () => Readonly<Record<string, number>>;
   readonly forwarding: MainLinkForwarding;
-  readonly clock: Clock;
+  readonly clock: TimerClock;
   readonly callDispatcher: CallDispatcher;
   readonly image: () => ClusterImage;
   readonly leaders: () => LeaderTable;
@@ -89,9 +89,9 @@ export class Metrics {
   #endOffset(group: PartitionKey): Promise<Offset | null> {
     return new Promise((resolve) => {
       // An unresponsive leader must not delay the whole scrape.
-      const timer = setTimeout(() => resolve(null), END_MS_MAX);
+      const cancelTimer = this.#options.clock.after(END_MS_MAX, () => resolve(null));
       this.#options.leader(group).offsetFor({ kind: 'latest' }, -1, ({ error, offset }) => {
-        clearTimeout(timer);
+        cancelTimer();
         resolve(error === null ? offset : null);
       });
     });

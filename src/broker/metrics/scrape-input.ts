@@ -1,6 +1,6 @@
 /** The data that one scrape collects before it formats any sample. */
 import type { Worker } from 'node:worker_threads';
-import type { Clock } from '../../base/clock.js';
+import type { TimerClock } from '../../base/clock.js';
 import type { PartitionKey } from '../../base/partition-key.js';
 import type { NodeId, Offset } from '../../base/units.js';
 import type { ClusterImage } from '../../control/image/image.js';
@@ -20,7 +20,7 @@ export type ScrapeInput = {
   readonly main: MainThreadStatus;
   readonly image: ClusterImage;
   readonly leaders: LeaderTable;
-  readonly clock: Clock;
+  readonly clock: TimerClock;
   readonly callDispatcher: CallDispatcher;
   readonly names: TopicNames;
   /** The leader's high watermark, or null if it does not respond in time. */

@@ -48,11 +48,11 @@ function dispatchedHere({ image, leaders, nodeId }: ScrapeInput) {
   });
 }
 
-function statsOf({ callDispatcher }: ScrapeInput, target: SubscriptionPartition) {
+function statsOf({ callDispatcher, clock }: ScrapeInput, target: SubscriptionPartition) {
   return new Promise<DeliveryStats | null>((resolve) => {
-    const timer = setTimeout(() => cancel(), STATS_MS_MAX);
+    const cancelTimer = clock.after(STATS_MS_MAX, () => cancel());
     const cancel = callDispatcher('stats', target, null, (response) => {
-      clearTimeout(timer);
+      cancelTimer();
       resolve(typeof response === 'string' ? null : response);
     });
   });

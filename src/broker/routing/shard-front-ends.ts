@@ -64,6 +64,7 @@ export class ShardFrontEnds {
       logger,
       counters,
       sockets,
+      readAt: options.readAt,
       moveToMain,
       onLogin,
       startTls,
@@ -158,6 +159,11 @@ export class ShardFrontEnds {
 
   retire(): void {
     this.#callAll('retire');
+  }
+
+  /** Closes the connections that wait for their front end to load, and any that arrive later. */
+  refuseWaiting(): void {
+    for (const slot of this.#slots.values()) slot.close();
   }
 
   stop(): void {

@@ -22,7 +22,7 @@ import { mountWarning } from '../node/mount.js';
 import { segmentAgeOnDisk } from '../shard/segment-age.js';
 import { maybeLimitHeapGrowth } from './heap-growth.js';
 import { meteredDisk, type MeteredDisk } from './metered-disk.js';
-import type { FrontEnd } from '../../frontend/front-end.js';
+import type { FrontEnd, ShardHost } from '../../frontend/front-end.js';
 import { FRONT_ENDS } from '../../frontend/registry.js';
 import type { ThreadTls } from '../../security/tls/thread-tls.js';
 
@@ -51,6 +51,7 @@ export type Machine = {
   mountWarningFor(directory: string): string | null;
   /** Copies a range of a file that this thread has open. */
   readRange(fd: number, filePosition: number, length: number): Uint8Array<ArrayBuffer>;
+  readonly readAt: ShardHost['readAt'];
 };
 
 const codecs = new CodecPool();
@@ -73,4 +74,5 @@ export const thisMachine: Machine = {
     readAt(fd, filePosition, bytes, 0, length);
     return bytes;
   },
+  readAt,
 };

@@ -412,6 +412,11 @@ export class ShardThread {
     });
   }
 
+  /** For killing an in-process node: these connections are outside its socket layer. */
+  dropWaitingClients(): void {
+    this.#frontEnds.refuseWaiting();
+  }
+
   #makeFrontEnds(backend: ShardBackend): ShardFrontEnds {
     serveConnections(backend);
     serveReplies(backend);
@@ -421,6 +426,7 @@ export class ShardThread {
       logger: this.#logger,
       counters: this.#counters,
       sockets: this.#sockets,
+      readAt: this.#machine.readAt,
       backend,
       tls: this.#tls,
       sendToMain: (client, transfer) => this.#main.notify('client', client, transfer),

@@ -67,7 +67,7 @@ export class EventStream {
     if (this.#gone.signal.aborted) return;
     this.#response.writeHead(200, HEAD);
     this.#response.write(`id: ${id}\nretry: ${RECONNECT_MS}\n\n`);
-    this.#heartbeat = setInterval(() => this.#sendHeartbeat(), HTTP_EVENT_HEARTBEAT_MS);
+    this.#heartbeat = setInterval(() => this.#sendHeartbeat(), HTTP_EVENT_HEARTBEAT_MS).unref();
   }
 
   /** Resolves when the client can accept more data or has disconnected. */
@@ -110,7 +110,7 @@ export class EventStream {
         signal.removeEventListener('abort', end);
         resolve();
       };
-      const stalled = setTimeout(() => response.destroy(), HTTP_EVENT_STALL_MS_MAX);
+      const stalled = setTimeout(() => response.destroy(), HTTP_EVENT_STALL_MS_MAX).unref();
       response.on('drain', end);
       signal.addEventListener('abort', end);
       if (signal.aborted) end();

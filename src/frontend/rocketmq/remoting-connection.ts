@@ -3,7 +3,6 @@
  * stops while too much is pending or a quota is exceeded. Shard thread.
  */
 import { setMaxListeners } from 'node:events';
-import { systemClock } from '../../base/clock.js';
 import { concurrencyLimit } from '../../base/concurrency-limit.js';
 import { LograftError } from '../../base/errors.js';
 import type { MonotonicMs } from '../../base/units.js';
@@ -128,7 +127,7 @@ export class RemotingConnection implements Client, Producer {
   whenWritable<T>(read: () => Promise<T>): Promise<T> {
     return this.#limitReads(async () => {
       while (this.isCongested && !this.signal.aborted) {
-        await new Promise<void>((resolve) => systemClock.after(CONGESTED_CHECK_MS, resolve));
+        await new Promise<void>((resolve) => this.service.clock.after(CONGESTED_CHECK_MS, resolve));
       }
       return read();
     });

@@ -41,7 +41,7 @@ export async function callCoordinator<M extends keyof GroupCalls>(
     const response = await service.callGroup(method, request.groupId, request, timeoutMs);
     if (response !== null && !errorsOf(response).some((error) => MOVED.has(error))) return response;
     if (service.clock.monotonicMs() + RETRY_MS >= deadlineMs) return null;
-    await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+    await new Promise<void>((resolve) => service.clock.after(RETRY_MS, resolve));
   }
 }
 

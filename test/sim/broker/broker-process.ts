@@ -53,6 +53,8 @@ export class BrokerProcess {
       },
       sockets: (socketOptions) => new SimSockets({ ...socketOptions, ...socketParts }, this),
       readRange,
+      readAt: (fd, filePosition, bytes, start, length) =>
+        disk.readFd(fd, filePosition, length).copy(bytes, start),
       frontEnds: this.#frontEnds(),
       codecs: thisMachine.codecs,
       cleaner: (files) => threadCleaner(files, { ...clock, soon: options.scheduleCleaning }),

@@ -48,7 +48,7 @@ export class MainLogins {
       this.#timer = setInterval(
         service.boundary.guard(() => this.#recheck()),
         RECHECK_MS,
-      );
+      ).unref();
     if (session.loginDeadlineMs !== undefined) this.#pending.add(socket, service, connections.size);
     connections.set(socket, { service, login, responses: new Map(), lastCheck: Promise.resolve() });
     socket.once('close', () => {

@@ -232,7 +232,10 @@ export class FastPathListener implements ShardFrontEnd {
   }
 
   /** Returns false if Fastify must handle the request. */
-  #startRead(task: Omit<FastReadOptions, 'onFallback'>, { whole }: ParsedRequest): boolean {
+  #startRead(
+    task: Omit<FastReadOptions, 'onFallback' | 'readAt'>,
+    { whole }: ParsedRequest,
+  ): boolean {
     const { connection } = task;
     const copy = Buffer.from(whole);
     const onFallback = (): void => {
@@ -240,7 +243,7 @@ export class FastPathListener implements ShardFrontEnd {
       connection.putBack(copy);
       this.#fallBack(connection);
     };
-    const read = new FastRead({ onFallback, ...task });
+    const read = new FastRead({ onFallback, readAt: this.#host.readAt, ...task });
     connection.task = read;
     if (read.start()) return true;
     connection.task = null;

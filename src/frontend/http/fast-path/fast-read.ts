@@ -10,7 +10,7 @@ import { onNewRecords, visibleEnd } from '../handlers/read/leader-reads.js';
 import { SKIP_MS_MAX } from '../handlers/read/read.js';
 import { filterBatches } from '../../../records/batch-filter.js';
 import type { BatchRange, FetchOutcome } from '../handlers/read/stream.js';
-import { readAt } from '../../../native/files.js';
+import type { ShardHost } from '../../front-end.js';
 import {
   takeText,
   encodeRecordsAsJson,
@@ -34,6 +34,7 @@ export type FastReadOptions = {
   readonly onEnd: () => void;
   /** Called to fall back to Fastify, never before {@link FastRead.start} returns. */
   readonly onFallback: () => void;
+  readonly readAt: ShardHost['readAt'];
 };
 
 /** The encoded records and the fetch that they came from. */
@@ -157,7 +158,7 @@ export class FastRead {
   #encode(range: BatchRange, { aborted }: FetchOutcome): EncodedJson | null {
     const { max, isLines } = this.#options.request;
     const request = { from: this.#from, max, isLines };
-    const bytes = readRange(range);
+    const bytes = readRange(range, this.#options.readAt);
     if (bytes === null) return null;
     if (aborted === undefined) return encodeRecordsAsJson(bytes, 0, range.length, request);
     const kept = filterBatches(bytes.subarray(0, range.length), aborted);
@@ -202,12 +203,19 @@ export class FastRead {
 }
 
 /** The range's bytes start the returned buffer. Null if they are too many or unreadable. */
-function readRange({ length, readBuffered, fd, filePosition }: BatchRange): Uint8Array | null {
+function readRange(range: BatchRange, readAt: ShardHost['readAt']): Uint8Array | null {
+  const { length, readBuffered, fd, filePosition } = range;
   if (length > HTTP_FAST_PATH_READ_BYTES_MAX) return null;
   const bytes = readBuffered();
   if (bytes !== null) return bytes;
   if (batches.length < length) batches = Buffer.allocUnsafeSlow(HTTP_FAST_PATH_READ_BYTES_MAX);
-  return readAt(fd, filePosition, batches, 0, length) < length ? null : batches;
+  try {
+    return readAt(fd, filePosition, batches, 0, length) < length ? null : batches;
+  } catch (error) {
+    // Fastify repeats the read, and reports the storage error.
+    if ((error as NodeJS.ErrnoException).code === undefined) throw error;
+    return null;
+  }
 }
 
 function rangeOf({ data }: FetchOutcome): BatchRange | null {

@@ -40,7 +40,7 @@ export function consumerRoutes(app: FastifyInstance, tasks: ErrorBoundary): void
   const timer = setInterval(
     tasks.guard(() => consumers.expire()),
     EXPIRE_EVERY_MS,
-  );
+  ).unref();
   app.addHook('preClose', async () => {
     clearInterval(timer);
     await consumers.close();

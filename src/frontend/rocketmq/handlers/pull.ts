@@ -101,7 +101,8 @@ async function awaitMore(request: Pull, offset: Offset, deadlineMs: MonotonicMs)
   // A request and its reply are never delayed, because they come one at a time.
   if (atEnd.count === 1) return suspend(request, offset, deadlineMs);
   const leftMs = atEnd.atMs + BUSY_INTERVAL_MS - systemClock.monotonicMs();
-  if (leftMs >= 1) await new Promise<void>((resume) => systemClock.after(leftMs, resume));
+  const { clock } = request.call.service;
+  if (leftMs >= 1) await new Promise<void>((resume) => clock.after(leftMs, resume));
 }
 
 async function read(request: Pull, fromOffset: Offset): Promise<Content> {
@@ -163,7 +164,7 @@ async function suspend(request: Pull, offset: Offset, deadlineMs: MonotonicMs) {
     const waitMs = pauseMs || Math.ceil(deadlineMs - systemClock.monotonicMs());
     const onAbort = (): void => wake();
     client.signal.addEventListener('abort', onAbort);
-    cancels.push(systemClock.after(waitMs, wake), () => {
+    cancels.push(service.clock.after(waitMs, wake), () => {
       client.signal.removeEventListener('abort', onAbort);
     });
     request.cursor.wake = wake;

@@ -293,7 +293,7 @@ export class Consumer {
     return new Promise((resolve) => {
       let isWoken = false;
       const end = (): void => {
-        clearTimeout(timer);
+        cancelTimer();
         this.#wakers.delete(wake);
         gone.removeEventListener('abort', end);
         watch.cancel();
@@ -304,14 +304,15 @@ export class Consumer {
         if (isWoken) return;
         isWoken = true;
         // Avoids a busy loop: a leader that is stepping down wakes every waiter immediately.
-        setTimeout(end, PAUSE_MS);
+        this.#context.clock.after(PAUSE_MS, end);
       };
       this.#wakers.add(wake);
       gone.addEventListener('abort', end);
       const watch = watchForRecords(this.#context, owned, this.options, wake);
       const cancelAclWatch = this.#context.access.watch(wake);
       const leftMs = Math.max(0, deadlineMs - this.#context.clock.monotonicMs());
-      const timer = setTimeout(end, Math.min(leftMs, watch.withinMs, TOPIC_CHECK_MS));
+      const waitMs = Math.min(leftMs, watch.withinMs, TOPIC_CHECK_MS);
+      const cancelTimer = this.#context.clock.after(waitMs, end);
     });
   }
 

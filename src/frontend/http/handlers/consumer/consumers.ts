@@ -85,7 +85,7 @@ export class Consumers {
     const closed = Promise.all(consumers.map((consumer) => consumer.close(false)));
     let timer: NodeJS.Timeout | undefined;
     const late = new Promise((resolve) => {
-      timer = setTimeout(resolve, CLOSE_MS_MAX);
+      timer = setTimeout(resolve, CLOSE_MS_MAX).unref();
     });
     await Promise.race([closed, late]);
     clearTimeout(timer);

@@ -61,7 +61,7 @@ export async function* recordsFrom(
     } catch (error) {
       if (!hasBegun || !(error instanceof Problem) || error.status !== 503) throw error;
       mustExist(context, topic, group);
-      await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+      await new Promise<void>((resolve) => context.clock.after(RETRY_MS, resolve));
     }
   }
 }

@@ -110,7 +110,7 @@ export function onNewRecords(wait: Wait, wake: () => void) {
   const leftMs = Math.min(deadlineMs - clock.monotonicMs(), POLL_MS_MAX);
   const cancelTimer = clock.after(Math.max(0, leftMs), pass);
   // Deferred, so that `wake` runs neither inside the commit path nor before this function returns.
-  const cancel = partition.onAdvance(offset, () => setImmediate(pass), false, isReadCommitted);
+  const cancel = partition.onAdvance(offset, () => clock.soon(pass), false, isReadCommitted);
   return end;
 }
 
