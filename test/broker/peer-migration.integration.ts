@@ -1,5 +1,5 @@
 /**
- * Rolling restarts under load take a cluster of the previous release to TLS, and another one to a
+ * Rolling restarts under load take a cluster of version 0.1.0 to TLS, and another one to a
  * secret that is then rotated. No send fails, and no handshake finds a mismatch.
  * time limit: 400 s
  */
@@ -17,7 +17,7 @@ import {
 import { writeCertificates } from '../support/certificates.js';
 import { lograft, TestCluster } from '../support/cluster.js';
 import { runCommand } from '../support/command.js';
-import { buildPrevious, missingPreviousBuild } from '../support/previous-build.js';
+import { buildRelease, missingRelease, RELEASES } from '../support/release-build.js';
 import { testWith } from '../support/requires.js';
 import { listUsers, withConnection } from '../support/security-admin.js';
 import { SteadyLoad } from '../support/steady-load.js';
@@ -51,8 +51,10 @@ async function underLoad(cluster: TestCluster, migrate: () => Promise<void>): Pr
   }
 }
 
-testWith(missingPreviousBuild(), 'tool')('upgrade to TLS and users, then add a node', async () => {
-  const previous = await buildPrevious();
+const RELEASE = RELEASES['0.1.0'];
+
+testWith(missingRelease(RELEASE), 'tool')('upgrade to TLS and users, then add a node', async () => {
+  const previous = await buildRelease(RELEASE);
   // `node add` compares the running configuration with the file that `up` was given.
   writeFileSync(file, JSON.stringify({ nodes: [1, 2, 3].map((id) => ({ id })) }));
   const cluster = await TestCluster.start({

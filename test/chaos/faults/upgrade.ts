@@ -7,12 +7,13 @@ import { readFileSync } from 'node:fs';
 import { stateOf } from '#src/broker/node/processes.js';
 import type { TestCluster } from '../../support/cluster.js';
 import type { ClusterLaunch } from '../../support/cluster-launch.js';
-import { buildPrevious, missingPreviousBuild } from '../../support/previous-build.js';
+import { buildRelease, missingRelease, RELEASES } from '../../support/release-build.js';
 import { sleep, waitFor } from '../../support/wait-for.js';
 import { type Fault, type FaultKind, pickNodes, planHold } from './fault.js';
 
 type Upgrade = Fault & { readonly signal: 'SIGKILL' | 'SIGTERM' };
 
+const RELEASE = RELEASES['0.1.0'];
 /** Main file of the previous release, for each cluster that began with it. */
 const previous = new WeakMap<ClusterLaunch, string>();
 const replaced = new WeakMap<TestCluster, number>();
@@ -20,9 +21,9 @@ const replaced = new WeakMap<TestCluster, number>();
 export const upgrade: FaultKind<Upgrade> = {
   kind: 'upgrade',
   isForItself: true,
-  availability: missingPreviousBuild,
+  availability: () => missingRelease(RELEASE),
   async prepareCluster(launch) {
-    const main = await buildPrevious();
+    const main = await buildRelease(RELEASE);
     previous.set(launch, main);
     for (const id of launch.nodeIds) launch.node(id).main = main;
   },

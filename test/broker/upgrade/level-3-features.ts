@@ -1,4 +1,4 @@
-/** The features of level 3 in a cluster of the previous release, before and after its upgrade. */
+/** The features of level 3 in a cluster of 0.1.0, before and after its upgrade. */
 import * as assert from 'uvu/assert';
 import {
   readResolvedConfig,
@@ -9,25 +9,25 @@ import { RESOURCE_TOPIC } from '#src/frontend/kafka/handlers/configs/config-code
 import { apiVersionsApi } from '#src/protocol/kafka/messages/api-versions.js';
 import { endTxnApi } from '#src/protocol/kafka/messages/end-txn.js';
 import { findCoordinatorApi } from '#src/protocol/kafka/messages/find-coordinator.js';
-import { readCommitted } from '../chaos/workloads/committed-reader.js';
-import { RetryingClient } from '../chaos/workloads/retrying-client.js';
-import { KafkajsDriver } from '../conformance/drivers/kafkajs.js';
-import { HttpClient } from '../frontend/http/http-client.js';
-import { errorsOf, send as sendNamed } from '../frontend/kafka/authorization/clients.js';
-import { acl } from '../support/acl.js';
-import { alterConfig } from '../support/alter-config.js';
-import { lograft, type TestCluster } from '../support/cluster.js';
-import { parseAddress } from '../support/kafka-client.js';
-import { KafkaConnection } from '../support/kafka-connection.js';
-import { setAcl, setQuota, setUser, withConnection } from '../support/security-admin.js';
-import { type Send, TransactionRequests } from '../support/transaction-requests.js';
-import { transferLeader } from '../support/transfer-leader.js';
-import { waitFor } from '../support/wait-for.js';
+import { readCommitted } from '../../chaos/workloads/committed-reader.js';
+import { RetryingClient } from '../../chaos/workloads/retrying-client.js';
+import { KafkajsDriver } from '../../conformance/drivers/kafkajs.js';
+import { HttpClient } from '../../frontend/http/http-client.js';
+import { errorsOf, send as sendNamed } from '../../frontend/kafka/authorization/clients.js';
+import { acl } from '../../support/acl.js';
+import { alterConfig } from '../../support/alter-config.js';
+import { lograft, type TestCluster } from '../../support/cluster.js';
+import { parseAddress } from '../../support/kafka-client.js';
+import { KafkaConnection } from '../../support/kafka-connection.js';
+import { setAcl, setQuota, setUser, withConnection } from '../../support/security-admin.js';
+import { type Send, TransactionRequests } from '../../support/transaction-requests.js';
+import { transferLeader } from '../../support/transfer-leader.js';
+import { waitFor } from '../../support/wait-for.js';
 
 const TOPIC = 'table';
 const PRIVATE_TOPIC = 'private';
 
-/** Applies to the nodes that start from now on. The previous release has no authorization. */
+/** Applies to the nodes that start from now on. Version 0.1.0 has no authorization. */
 export function setAuthorization(cluster: TestCluster, enabled: boolean): void {
   const config = readResolvedConfig(resolvedConfigFile(cluster.dataDir));
   const authorization = { enabled, superUsers: [], allowIfNoAcl: enabled };
@@ -35,7 +35,7 @@ export function setAuthorization(cluster: TestCluster, enabled: boolean): void {
 }
 
 export async function writeTable(cluster: TestCluster): Promise<void> {
-  // For the upgraded nodes. The previous release refuses this setting on its command line.
+  // For the upgraded nodes. Version 0.1.0 refuses this setting on its command line.
   const config = readResolvedConfig(resolvedConfigFile(cluster.dataDir));
   writeResolvedConfig({
     ...config,
@@ -78,7 +78,7 @@ export async function checkFeaturesRefused(cluster: TestCluster, nodeId: number)
   }
 }
 
-/** A committed record replaces one of the previous release, and an aborted one does not. */
+/** A committed record replaces one of 0.1.0, and an aborted one does not. */
 export async function checkFeaturesWork(cluster: TestCluster): Promise<void> {
   await checkOldRecordsDelivered(cluster);
   await checkSecurityChanges(cluster, 1, 'NONE');

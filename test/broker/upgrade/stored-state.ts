@@ -6,14 +6,14 @@ import { recordChecksum } from '#src/native/checksum.js';
 import { ERROR } from '#src/protocol/kafka/errors.js';
 import { initProducerIdApi } from '#src/protocol/kafka/messages/init-producer-id.js';
 import { encodeBatch } from '#src/records/batch.js';
-import { HttpClient } from '../frontend/http/http-client.js';
-import { storedCodecs } from '../support/batch-codecs.js';
-import type { TestCluster } from '../support/cluster.js';
-import { commitOffset } from '../support/group.js';
-import { withAdmin } from '../support/kafkajs-admin.js';
-import { KafkaClient } from '../support/kafka-client.js';
-import { produceBytes } from '../support/produce.js';
-import { waitFor } from '../support/wait-for.js';
+import { HttpClient } from '../../frontend/http/http-client.js';
+import { storedCodecs } from '../../support/batch-codecs.js';
+import type { TestCluster } from '../../support/cluster.js';
+import { commitOffset } from '../../support/group.js';
+import { withAdmin } from '../../support/kafkajs-admin.js';
+import { KafkaClient } from '../../support/kafka-client.js';
+import { produceBytes } from '../../support/produce.js';
+import { waitFor } from '../../support/wait-for.js';
 
 const CODECS = ['gzip', 'snappy', 'lz4', 'zstd'];
 const TOPIC_CONFIGS: Readonly<Record<string, readonly string[]>> = {

@@ -1,36 +1,37 @@
 /**
- * Upgrades from the previous release. In a rolling upgrade no send fails, nothing is lost, old and
- * new nodes serve each other's clients, and a downgrade works until the feature level rises. After
- * a full stop, clean or not, this build opens everything that the previous release stored.
- * The first run compiles the previous release's addon. time limit: 600 s
+ * Upgrades from 0.1.0. In a rolling upgrade no send fails, nothing is lost, old and new nodes serve
+ * each other's clients, and a downgrade works until the feature level rises. After a full stop,
+ * clean or not, this build opens everything that 0.1.0 stored. The first run compiles its addon.
+ * time limit: 900 s
  */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { OFFSETS_TOPIC } from '#src/base/partition-key.js';
 import { stateOf } from '#src/broker/node/processes.js';
-import { FEATURE_LEVEL_MAX } from '#src/control/image/records.js';
-import { HttpClient } from '../frontend/http/http-client.js';
-import { alterConfig } from '../support/alter-config.js';
-import { lograft, TestCluster } from '../support/cluster.js';
-import { type CommandResult, runCommand } from '../support/command.js';
-import { coordinatorOf } from '../support/group.js';
+import { HttpClient } from '../../frontend/http/http-client.js';
+import { alterConfig } from '../../support/alter-config.js';
+import { lograft, TestCluster } from '../../support/cluster.js';
+import { coordinatorOf } from '../../support/group.js';
+import { missingRelease, RELEASES } from '../../support/release-build.js';
+import { testWith } from '../../support/requires.js';
+import { SteadyLoad } from '../../support/steady-load.js';
+import { transferLeader } from '../../support/transfer-leader.js';
+import { waitFor } from '../../support/wait-for.js';
 import {
-  buildPrevious,
-  missingPreviousBuild,
-  PREVIOUS_FEATURE_LEVEL,
-} from '../support/previous-build.js';
-import { testWith } from '../support/requires.js';
-import { hasSlowCases } from '../support/slow-cases.js';
-import { SteadyLoad } from '../support/steady-load.js';
-import { transferLeader } from '../support/transfer-leader.js';
-import { waitFor } from '../support/wait-for.js';
-import { checkProducer, readState, writeState } from './upgrade-data.js';
+  awaitLevelRaised,
+  type Build,
+  checkLevelHeld,
+  checkRollbackRefused,
+  commandOf,
+  mustReplace,
+} from './rolling.js';
+import { checkProducer, readState, writeState } from './stored-state.js';
 import {
   checkFeaturesRefused,
   checkFeaturesWork,
   setAuthorization,
   writeTable,
-} from './upgrade-features.js';
+} from './level-3-features.js';
 
 const TOPIC = 'orders';
 const PARTITIONS = 6;
@@ -43,13 +44,9 @@ const settings = [
   'group.initial.rebalance.delay.ms=0',
   'auto.leader.rebalance.enable=false',
 ];
-const hasNewLevel = FEATURE_LEVEL_MAX > PREVIOUS_FEATURE_LEVEL;
-
-type Build = typeof lograft;
-
-const missing = missingPreviousBuild();
-const main = missing === null ? await buildPrevious() : '';
-const previous: Build = (args, options) => runCommand(process.execPath, [main, ...args], options);
+const RELEASE = RELEASES['0.1.0'];
+const missing = missingRelease(RELEASE);
+const previous = commandOf(RELEASE);
 
 /** A load that outlives a failed test would keep the process running. */
 const loads: SteadyLoad[] = [];
@@ -57,34 +54,9 @@ test.after.each(async () => {
   for (const load of loads.splice(0)) await load.stop();
 });
 
-/** The node ends as with a service manager, and comes back as another build. */
-async function replace(cluster: TestCluster, nodeId: number, build: Build): Promise<CommandResult> {
-  const old = cluster.process(nodeId);
-  cluster.signal(nodeId, 'SIGTERM');
-  await waitFor(`the end of node ${nodeId}`, () => stateOf(old) === 'gone');
+function replace(cluster: TestCluster, nodeId: number, build: Build): Promise<void> {
   setAuthorization(cluster, build !== previous);
-  return build(['start', String(nodeId), '--wait-in-sync', '--data', cluster.dataDir]);
-}
-
-async function mustReplace(cluster: TestCluster, nodeId: number, build: Build): Promise<void> {
-  const { status, stderr } = await replace(cluster, nodeId, build);
-  assert.is(status, 0, `${stderr}${cluster.lastLogLines()}`);
-}
-
-/** What `lograft status` of this build says of the level, and who leads. */
-async function look(cluster: TestCluster) {
-  const { stdout } = await lograft(['status', '--format', 'json', '--data', cluster.dataDir]);
-  const status = JSON.parse(stdout) as Awaited<ReturnType<TestCluster['status']>> & {
-    readonly featureLevel?: { readonly level: number; readonly missing: readonly number[] };
-  };
-  const leaders = status.topics.flatMap((topic) => topic.partitions.map(({ leader }) => leader));
-  return { ...status, leaders };
-}
-
-/** What `status` reports while these nodes run the previous release. */
-function levelWithOld(nodeIds: readonly number[]) {
-  if (!hasNewLevel) return undefined;
-  return { level: PREVIOUS_FEATURE_LEVEL, newest: FEATURE_LEVEL_MAX, missing: nodeIds };
+  return mustReplace(cluster, nodeId, build);
 }
 
 /**
@@ -123,13 +95,8 @@ testWith(missing, 'tool')('three nodes are replaced one by one under load', asyn
   loads.push(load);
   await load.start(PARTITIONS);
 
-  await mustReplace(cluster, 2, lograft);
-  const first = await look(cluster);
-  assert.equal(first.featureLevel, levelWithOld([1, 3]));
-  assert.ok(
-    first.leaders.some((id) => id !== 2),
-    'older nodes lead, and a newer one follows',
-  );
+  await replace(cluster, 2, lograft);
+  await checkLevelHeld(cluster, RELEASE, [1, 3]);
   await transferLeader(cluster, TOPIC, 2);
   await roundTrip(cluster, { via: 2, leader: 1 });
   await roundTrip(cluster, { via: 1, leader: 2 });
@@ -144,13 +111,13 @@ testWith(missing, 'tool')('three nodes are replaced one by one under load', asyn
   assert.is(await setRetention(null), 'NONE');
   await checkFeaturesRefused(cluster, 2);
 
-  // The way back is open: the level is still that of the previous release.
-  await mustReplace(cluster, 2, previous);
-  await mustReplace(cluster, 2, lograft);
-  await mustReplace(cluster, 1, lograft);
-  assert.equal((await look(cluster)).featureLevel, levelWithOld([3]));
-  await mustReplace(cluster, 3, lograft);
-  await waitFor('the new level', async () => (await look(cluster)).featureLevel === undefined);
+  // The way back is open: the level is still that of 0.1.0.
+  await replace(cluster, 2, previous);
+  await replace(cluster, 2, lograft);
+  await replace(cluster, 1, lograft);
+  await checkLevelHeld(cluster, RELEASE, [3]);
+  await replace(cluster, 3, lograft);
+  await awaitLevelRaised(cluster);
   await roundTrip(cluster, { via: 3, leader: 1 });
   assert.is(await setRetention('-1'), 'NONE');
   await load.stop();
@@ -159,20 +126,13 @@ testWith(missing, 'tool')('three nodes are replaced one by one under load', asyn
   assert.ok(load.acked.length > 1_000, `${load.acked.length} records`);
   assert.equal(load.lostFrom(await cluster.consumed(TOPIC)), []);
 
-  if (hasNewLevel) {
-    const refused = await replace(cluster, 3, previous);
-    assert.is(refused.status, 1);
-    assert.match(refused.stderr, /the cluster is at feature level 4/);
-    const back = await lograft(['start', '3', '--data', cluster.dataDir]);
-    assert.is(back.status, 0, back.stderr);
-  } else {
-    await mustReplace(cluster, 3, previous);
-  }
+  setAuthorization(cluster, false);
+  await checkRollbackRefused(cluster, 3, previous);
   await cluster.down();
 });
 
-for (const stop of hasSlowCases ? ['a clean stop', 'kill -9'] : ['kill -9']) {
-  testWith(missing, 'tool')(`data of the previous release opens after ${stop}`, async () => {
+for (const stop of ['a clean stop', 'kill -9']) {
+  testWith(missing, 'tool')(`data of 0.1.0 opens after ${stop}`, async () => {
     let build = previous;
     const cluster = await TestCluster.start({ command: (...args) => build(...args), settings });
     const producerId = await writeState(cluster);
