@@ -24,7 +24,8 @@ import { type FileResult, TestFile } from './support/test-file.js';
 const TEST_ROOT = fileURLToPath(new URL('.', import.meta.url));
 const SLOWEST_SHOWN = 8;
 const SLOWER_TIERS = ['integration', 'conformance'] as const;
-const HEAVY_IMPORT = /from ['"][./]+(support\/cluster|browser|installed-copy|jvm|scenarios)\.js/;
+const HEAVY_IMPORT =
+  /from ['"][./]+(support\/(either-)?cluster|browser|installed-copy|jvm|scenarios)\.js/;
 
 /** Also the suffix of the tier's files. */
 type Tier = 'test' | (typeof SLOWER_TIERS)[number];

@@ -196,19 +196,12 @@ test('a selector that throws at the data leader ends its consumer only', async (
 });
 
 test('an exception in Raft is not contained by the connection that led there', async () => {
-  const uncaught: unknown[] = [];
-  const listen = (error: unknown) => uncaught.push(error);
-  process.on('uncaughtException', listen);
-  try {
-    const { service } = await openTarget(SHARD_CASES['kafka'] as ListenerCase);
-    throwOnce(Replica.prototype, 'transferLeadership');
-    const call = () => service.transferLeadership(keyOf(service), 1, () => {});
-    assert.throws(() => service.boundary.run(call), /injected/);
-    await waitFor('the uncaught exception', () => uncaught.length > 0, SOON);
-    assert.equal([uncaught.map(isFatal), takeDomains()], [[true], []]);
-  } finally {
-    process.off('uncaughtException', listen);
-  }
+  const { service } = await openTarget(SHARD_CASES['kafka'] as ListenerCase);
+  throwOnce(Replica.prototype, 'transferLeadership');
+  const call = () => service.transferLeadership(keyOf(service), 1, () => {});
+  assert.throws(() => service.boundary.run(call), /injected/);
+  const crash = await waitFor('the crash', () => cluster.settle().catch(({ cause }) => cause), SOON);
+  assert.equal([isFatal(crash), [...new Set(takeDomains())]], [true, ['node']]);
 });
 
 test.run();

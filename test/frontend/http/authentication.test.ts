@@ -1,8 +1,8 @@
 /** Basic and Bearer authentication, which must behave alike on the fast path and in Fastify. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { EitherCluster } from '../../support/either-cluster.js';
 import { setPassword } from '../../security/sasl/users.js';
-import { TestCluster } from '../../support/cluster.js';
 import { IdentityProvider, TOKEN_RULES } from '../../support/identity-provider.js';
 import { KafkaConnection } from '../../support/kafka-connection.js';
 import { waitFor } from '../../support/wait-for.js';
@@ -12,7 +12,7 @@ const CONNECTIONS_MAX = 60;
 const PASSWORD = 'pä:ss';
 const provider = new IdentityProvider();
 const clients: RawClient[] = [];
-let cluster: TestCluster;
+let cluster: EitherCluster;
 let admin: KafkaConnection;
 /** Tokens that were refused because a stall outlasted them. */
 let lateTokens = 0;
@@ -58,7 +58,7 @@ test.before(async () => {
   ];
   const config = { listeners, oauth: { jwksUrl: await provider.listen(), ...TOKEN_RULES } };
   const settings = ['num.shards=1', `max.connections=${CONNECTIONS_MAX}`];
-  cluster = await TestCluster.start({ nodes: 1, config, settings });
+  cluster = await EitherCluster.start({ nodes: 1, config, settings });
   await cluster.createTopic('events', 1);
   admin = await KafkaConnection.open(cluster.address('kafka'), 'test');
   await setPassword(admin, 'alice', PASSWORD);
@@ -66,7 +66,7 @@ test.before(async () => {
 test.after.each(() => {
   for (const client of clients.splice(0)) client.close();
 });
-test.after(() => cluster.down());
+test.after(() => cluster.close());
 
 for (const path of ['fast path', 'Fastify']) {
   test(`${path}: pipelined requests authenticate one by one and keep their order`, async () => {

@@ -3,14 +3,13 @@ import kafkajs from 'kafkajs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Backlog } from '#src/service/backlogs/backlog-views.js';
-import { startCluster, type TestCluster } from '#src/testing/start-cluster.js';
-import { lograft } from '../../support/cluster.js';
+import { EitherCluster } from '../../support/either-cluster.js';
 import { waitFor } from '../../support/wait-for.js';
 import { checkedCaller } from './checked-caller.js';
 
 const HOSTILE = "<b>\u001b[2J\n'x";
 const QUOTED = "<b>'x";
-let cluster: TestCluster;
+let cluster: EitherCluster;
 let http: Awaited<ReturnType<typeof checkedCaller>>;
 
 async function commit(group: string, topic: string, offset: number): Promise<void> {
@@ -28,10 +27,10 @@ function sampled(filter: Record<string, string>, isWanted: (it: Backlog) => bool
 }
 
 const kindsOf = ({ findings }: Backlog) => findings.map(({ kind }) => kind);
-const doctor = (...args: string[]) => lograft(['doctor', '-b', cluster.brokers.join(), ...args]);
+const doctor = (...args: string[]) => cluster.run(['doctor', ...args]);
 
 test.before(async () => {
-  cluster = await startCluster({ nodes: 1 });
+  cluster = await EitherCluster.start({ nodes: 1 });
   http = await checkedCaller(cluster);
   const kafka = new kafkajs.Kafka({ brokers: [...cluster.brokers], logLevel: 0 });
   const [admin, producer] = [kafka.admin(), kafka.producer({ transactionalId: 't' })];

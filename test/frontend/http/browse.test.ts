@@ -10,13 +10,13 @@ import type {
   TopicDetail,
   TopicSummaries,
 } from '#src/frontend/http/handlers/browse/browse-types.js';
-import { startCluster } from '#src/testing/start-cluster.js';
+import { EitherCluster } from '../../support/either-cluster.js';
 import { waitFor } from '../../support/wait-for.js';
 import { type Document, responseChecker } from './response-schemas.js';
 
 const T0 = Date.now();
 
-let cluster: Awaited<ReturnType<typeof startCluster>>;
+let cluster: EitherCluster;
 let producer: Producer;
 let kafka: kafkajs.Kafka;
 
@@ -68,7 +68,7 @@ const range = (start: number, end: number) =>
   Array.from({ length: end - start }, (_, i) => `v${start + i}`);
 
 test.before(async () => {
-  cluster = await startCluster({ nodes: 3 });
+  cluster = await EitherCluster.start({ settings: ['log.cleaner.backoff.ms=1000'] });
   const retry = { initialRetryTime: 20, maxRetryTime: 200, retries: 50 };
   kafka = new kafkajs.Kafka({ brokers: cluster.brokers, logLevel: 0, retry });
   producer = kafka.producer({ createPartitioner: kafkajs.Partitioners.DefaultPartitioner });
@@ -289,7 +289,7 @@ test('summaries are paged and searched, and show the partitions of a lost node',
     'single',
     [0, 1, 2].map((partition) => ({ value: 'v', partition })),
   );
-  cluster.kill(3);
+  await cluster.kill(3);
   await waitFor('the node to be fenced', async () => {
     await cluster.clock.advance(2_000);
     return (await list('search=single&unhealthy=true')).topics[0]?.offlinePartitions === 1;

@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert';
 import type { TestCluster } from '#src/testing/start-cluster.js';
 import { responseChecker } from './response-schemas.js';
 
-export async function checkedCaller({ urls }: TestCluster) {
+export async function checkedCaller({ urls }: Pick<TestCluster, 'urls'>) {
   const checkResponse = responseChecker(await (await fetch(`${urls[0]}/openapi.json`)).json());
   let requestCount = 0;
 

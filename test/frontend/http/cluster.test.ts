@@ -6,12 +6,11 @@ import type {
   ElectionEvent,
   PartitionPage,
 } from '#src/service/cluster/cluster-types.js';
-import type { TestCluster } from '#src/testing/public-types.js';
-import { startCluster } from '#src/testing/start-cluster.js';
+import { EitherCluster, inProcessTest } from '../../support/either-cluster.js';
 import { waitFor } from '../../support/wait-for.js';
 import { responseChecker } from './response-schemas.js';
 
-let cluster: TestCluster;
+let cluster: EitherCluster;
 let check: ReturnType<typeof responseChecker> | undefined;
 
 async function call<T>(node: number, line: string, body?: unknown) {
@@ -46,7 +45,7 @@ async function produce(partition: number, count: number): Promise<void> {
 }
 
 test.before(async () => {
-  cluster = await startCluster({ settings: { 'num.shards': 2 } });
+  cluster = await EitherCluster.start({ settings: ['num.shards=2'] });
   check = responseChecker((await call(1, 'GET /openapi.json')).json);
   await call(1, 'POST /topics', { name: 'orders', partitions: 6 });
   await call(1, 'POST /topics', { name: 'audit', partitions: 3 });
@@ -96,7 +95,7 @@ test('partitions are paged and filtered', async () => {
   assert.equal(await partitions('search=%3Cb%3E'), { total: 0, partitions: [] });
   assert.equal(await partitions('offset=9'), { total: 9, partitions: [] });
   assert.is((await partitions('replica=4')).total, 0);
-  const leader = cluster.leaderOf('orders', 0);
+  const leader = await cluster.leaderOf('orders', 0);
   const { partitions: led } = await partitions(`leader=${leader}`);
   assert.ok(led.length > 0 && led.every(({ leaderId }) => leaderId === leader));
   for (const query of ['limit=501', 'state=sad', 'offset=-1', 'topic=a']) {
@@ -104,18 +103,25 @@ test('partitions are paged and filtered', async () => {
   }
 });
 
-test('faults and load are refused on a cluster that `lograft up` did not start', async () => {
-  for (const line of ['POST /cluster/nodes/2/kill', 'POST /cluster/load', 'DELETE /cluster/load']) {
-    const { status, json } = await call(1, line, {});
-    assert.equal([status, json.code], [409, 'NOT_LOCAL_CLUSTER']);
-    assert.match(json.detail ?? '', 'lograft up');
-  }
-});
+inProcessTest(
+  'faults and load are refused on a cluster that `lograft up` did not start',
+  async () => {
+    for (const line of [
+      'POST /cluster/nodes/2/kill',
+      'POST /cluster/load',
+      'DELETE /cluster/load',
+    ]) {
+      const { status, json } = await call(1, line, {});
+      assert.equal([status, json.code], [409, 'NOT_LOCAL_CLUSTER']);
+      assert.match(json.detail ?? '', 'lograft up');
+    }
+  },
+);
 
 test('a dead node shows as unreachable and lagging, and its failover as one event', async () => {
   const { total: led } = await partitions('leader=3');
   assert.ok(led > 0);
-  cluster.kill(3);
+  await cluster.kill(3);
   await cluster.settle();
   await produce(0, 7);
   await produce(4, 30);
@@ -142,7 +148,7 @@ test('a dead node shows as unreachable and lagging, and its failover as one even
 });
 
 test('without a quorum, the last node still responds', async () => {
-  cluster.kill(2);
+  await cluster.kill(2);
   await cluster.clock.advance(5_000);
   const overview = await overviewWhen(1, 'no leaders', (it) => it.partitions.leaderless === 9);
   assert.is(overview.controllerId, -1);

@@ -3,15 +3,15 @@ import { gzipSync } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { readConsoleFiles } from '#src/config/console-files.js';
-import { startCluster, type TestCluster } from '#src/testing/start-cluster.js';
+import { EitherCluster } from '../../support/either-cluster.js';
 
 const FOREIGN = 'http://localhost:3000';
-let cluster: TestCluster;
+let cluster: EitherCluster;
 let own: string;
 let other: string;
 
 test.before(async () => {
-  cluster = await startCluster({ nodes: 2 });
+  cluster = await EitherCluster.start({ nodes: 2 });
   [own, other] = cluster.urls as [string, string];
 });
 test.after(() => cluster.close());

@@ -3,12 +3,12 @@ import amqp from 'amqplib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { consumerGroupHeartbeatApi } from '#src/protocol/kafka/messages/consumer-group-heartbeat.js';
-import { startCluster, type TestCluster } from '#src/testing/start-cluster.js';
+import { EitherCluster } from '../../support/either-cluster.js';
 import { waitFor } from '../../support/wait-for.js';
 import { shareKit } from '../kafka/handlers/share/share-kit.js';
 import { checkedCaller } from './checked-caller.js';
 
-let cluster: TestCluster;
+let cluster: EitherCluster;
 let http: Awaited<ReturnType<typeof checkedCaller>>;
 
 const named = (group: string) => `?${new URLSearchParams({ group })}`;
@@ -36,13 +36,9 @@ async function topicWithRecords(name: string): Promise<void> {
 }
 
 test.before(async () => {
-  cluster = await startCluster({
-    listeners: [
-      { name: 'kafka' },
-      { name: 'http', protocol: 'http' },
-      { name: 'amqp', protocol: 'amqp' },
-    ],
-    settings: { 'group.initial.rebalance.delay.ms': 0 },
+  cluster = await EitherCluster.start({
+    config: { listeners: [{ name: 'kafka' }, { name: 'http' }, { name: 'amqp' }] },
+    settings: ['group.initial.rebalance.delay.ms=0'],
   });
   http = await checkedCaller(cluster);
   await topicWithRecords('orders');

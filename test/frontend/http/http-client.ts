@@ -1,5 +1,5 @@
 /** HTTP test helpers for requests and event streams. */
-import { TestCluster } from '../../support/cluster.js';
+import type { TestCluster } from '../../support/cluster.js';
 
 export type Answer = {
   readonly status: number;
@@ -13,14 +13,14 @@ export type ServerEvent = { readonly id: number; readonly event: string; readonl
 const ANSWER_MS_MAX = 40_000;
 
 export class HttpClient {
-  readonly #cluster: TestCluster;
+  readonly #cluster: Pick<TestCluster, 'address'>;
 
-  constructor(cluster: TestCluster) {
+  constructor(cluster: Pick<TestCluster, 'address'>) {
     this.#cluster = cluster;
   }
 
   port(node: number): number {
-    return this.#cluster.basePort + 200 + node;
+    return this.#cluster.address('http', node).port;
   }
 
   url(node: number, path: string): string {

@@ -7,7 +7,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { BatchReport } from '#src/log/scrub/verify.js';
 import { recordPages } from '#src/service/record-pages.js';
-import { TestCluster } from '../../support/cluster.js';
+import { EitherCluster, processTest } from '../../support/either-cluster.js';
 import { waitFor } from '../../support/wait-for.js';
 import { HttpClient } from './http-client.js';
 
@@ -15,7 +15,7 @@ const NODES = [1, 2];
 const PATH = '/topics/t/partitions/0';
 const V2 = 'application/vnd.kafka.v2+json';
 
-let cluster: TestCluster;
+let cluster: EitherCluster;
 let http: HttpClient;
 let producer: Producer;
 let open: Transaction;
@@ -58,12 +58,12 @@ async function restConsumer(group: string, options: object = {}) {
 
 /** Offsets 0 and 6 are committed, 2 to 4 are aborted and span several fetches, and 8 is open. */
 test.before(async () => {
-  cluster = await TestCluster.start({ nodes: 2, settings: ['num.shards=1'] });
+  cluster = await EitherCluster.start({ nodes: 2, settings: ['num.shards=1'] });
   http = new HttpClient(cluster);
   await cluster.mustRun(['topic', 'create', 't', '-p', '1', '-r', '1']);
   assert.equal(await cluster.json(['txn', 'list']), []);
   const kafka = new kafkajs.Kafka({
-    brokers: [...cluster.bootstrap],
+    brokers: cluster.brokers,
     logLevel: kafkajs.logLevel.NOTHING,
     retry: { initialRetryTime: 20, retries: 12 },
   });
@@ -81,7 +81,7 @@ test.before(async () => {
 });
 test.after(async () => {
   await producer.disconnect();
-  await cluster.kill();
+  await cluster.close();
 });
 
 test('a read skips markers and aborted records, and stops at the last stable offset', async () => {
@@ -155,11 +155,11 @@ test('txn abort fences the producer and discards its offsets', async () => {
   assert.is((await cluster.json<{ lag: number }>(['group', 'describe', 'k'])).lag, 0);
 });
 
-test('log dump names markers, and does not list them as records', async () => {
+processTest('log dump names markers, and does not list them as records', async () => {
   const { contents } = await cluster.json<{ contents: BatchReport[] }>([
     'log',
     'dump',
-    cluster.dataDir,
+    cluster.processes.dataDir,
     '--records',
   ]);
   const markers = contents.filter(({ marker }) => marker !== undefined);

@@ -4,11 +4,10 @@ import { Kafka, logLevel, Partitioners } from 'kafkajs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { METRICS } from '#src/observability/metric-table.js';
-import { killNode } from '../../broker/admin.js';
-import { TestCluster } from '../../support/cluster.js';
 import { missingTool, toolPath } from '../../deploy/files.js';
 import { mustRun } from '../../support/command.js';
 import { testWith } from '../../support/requires.js';
+import { EitherCluster } from '../../support/either-cluster.js';
 import { Exposition } from '../../support/exposition.js';
 import { waitFor } from '../../support/wait-for.js';
 
@@ -19,19 +18,19 @@ const SETTINGS = [
   'group.initial.rebalance.delay.ms=0',
 ];
 
-let cluster: TestCluster;
+let cluster: EitherCluster;
 let kafka: Kafka;
 let nodes: readonly number[] = [1, 2, 3];
 
 test.before(async () => {
-  cluster = await TestCluster.start({ settings: SETTINGS });
+  cluster = await EitherCluster.start({ settings: SETTINGS });
   await cluster.createTopic('orders', 3);
-  kafka = new Kafka({ brokers: [...cluster.bootstrap], logLevel: logLevel.NOTHING });
+  kafka = new Kafka({ brokers: cluster.brokers, logLevel: logLevel.NOTHING });
 });
-test.after(() => cluster.kill());
+test.after(() => cluster.close());
 
 function url(node: number, path: string): string {
-  return `http://127.0.0.1:${cluster.basePort + 200 + node}${path}`;
+  return `http://127.0.0.1:${cluster.address('http', node).port}${path}`;
 }
 
 async function page(node: number): Promise<string> {
@@ -107,8 +106,7 @@ test('traffic is counted exactly on every front end', async () => {
   assert.ok((await sum('lograft_kafka_request_duration_seconds_count', { api: 'Fetch' })) > 0);
 
   // Its leader answers such a request in the shard.
-  const { topics } = await cluster.status();
-  const leader = topics.find(({ name }) => name === 'orders')?.partitions[0]?.leader ?? 0;
+  const leader = await cluster.leaderOf('orders', 0);
   assert.is(await post(leader, '/topics/orders/records?partition=0', 'one'), 200);
   assert.is(await sum('lograft_topic_records_in_total', topic), 301);
   const http = { kind: 'produce' };
@@ -199,7 +197,7 @@ test('the number of topics with series is bounded', async () => {
 
 test('the other nodes report a dead node', async () => {
   assert.is(await sum('lograft_under_replicated_partitions'), 0);
-  await killNode(cluster, 3);
+  await cluster.kill(3);
   nodes = [1, 2];
   await waitFor('every partition to be short of a replica', async () => {
     const led = await sum('lograft_leaders');

@@ -4,7 +4,9 @@ import Fastify from 'fastify';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { addRoutes } from '#src/frontend/http/app.js';
-import { TestCluster } from '../../support/cluster.js';
+import { systemClock } from '#src/base/clock.js';
+import { ErrorBoundary } from '#src/observability/error-boundary.js';
+import { EitherCluster } from '../../support/either-cluster.js';
 import { HttpClient } from './http-client.js';
 import { type Document, responseChecker } from './response-schemas.js';
 import { failingBoundary } from '../../support/failing-boundary.js';
@@ -96,14 +98,14 @@ test('every schema compiles and every reference resolves', () => {
   }
 });
 
-let cluster: TestCluster;
+let cluster: EitherCluster;
 let http: HttpClient;
 
 test.before(async () => {
-  cluster = await TestCluster.start({ nodes: 1 });
+  cluster = await EitherCluster.start({ nodes: 1 });
   http = new HttpClient(cluster);
 });
-test.after(() => cluster.down());
+test.after(() => cluster.close());
 
 const mustFit = responseChecker(document);
 

@@ -2,12 +2,12 @@
 import { CompressionTypes, Kafka, logLevel, Partitioners } from 'kafkajs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { TestCluster } from '../../support/cluster.js';
+import { EitherCluster } from '../../support/either-cluster.js';
 
-let cluster: TestCluster;
+let cluster: EitherCluster;
 
 function url(node: number, path: string): string {
-  return `http://127.0.0.1:${cluster.basePort + 200 + node}${path}`;
+  return `http://127.0.0.1:${cluster.address('http', node).port}${path}`;
 }
 
 type Answer = { status: number; type: string; headers: Headers; json: Record<string, unknown> };
@@ -30,10 +30,10 @@ function values({ json }: Answer): unknown[] {
 }
 
 test.before(async () => {
-  cluster = await TestCluster.start();
+  cluster = await EitherCluster.start();
   await cluster.createTopic('orders', 3);
 });
-test.after(() => cluster.kill());
+test.after(() => cluster.close());
 
 test('one record of any bytes, through every node, to one partition', async () => {
   for (const node of [1, 2, 3]) {
@@ -101,7 +101,7 @@ test('a long poll works through a node that is not the leader', async () => {
 });
 
 test('compressed batches of other clients are read', async () => {
-  const kafka = new Kafka({ brokers: [...cluster.bootstrap], logLevel: logLevel.NOTHING });
+  const kafka = new Kafka({ brokers: cluster.brokers, logLevel: logLevel.NOTHING });
   const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner });
   await producer.connect();
   const messages = ['a', 'b', 'c'].map((value) => ({ value, partition: 0 }));
@@ -211,11 +211,9 @@ test('topic administration and node status routes', async () => {
 });
 
 test('after the leader is killed, requests succeed or get Retry-After', async () => {
-  const { topics } = await cluster.status();
-  const orders = topics.find(({ name }) => name === 'orders');
-  const leader = orders?.partitions[0]?.leader ?? 0;
+  const leader = await cluster.leaderOf('orders', 0);
   const other = [1, 2, 3].find((node) => node !== leader) as number;
-  cluster.signal(leader, 'SIGKILL');
+  await cluster.kill(leader);
   const { status, json, headers } = await post(
     other,
     '/topics/orders/records?partition=0',

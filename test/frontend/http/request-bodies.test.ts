@@ -3,7 +3,7 @@ import { brotliCompressSync, deflateRawSync, deflateSync, gzipSync } from 'node:
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { HTTP_BODY_BYTES_MAX } from '#src/base/limits.js';
-import { TestCluster } from '../../support/cluster.js';
+import { EitherCluster } from '../../support/either-cluster.js';
 import { HttpClient } from './http-client.js';
 import { RawClient } from './raw-client.js';
 
@@ -18,16 +18,16 @@ const LINES = '{"value":"é€"}\n{"value":"b"}\n';
 type Request = { body: string | Buffer; type: string; path?: string; header?: string };
 type Stored = { key: string | null; value: string | null; headers: unknown[] };
 
-let cluster: TestCluster;
+let cluster: EitherCluster;
 let http: HttpClient;
 let nextOffset = 0;
 
 test.before(async () => {
-  cluster = await TestCluster.start({ nodes: 1 });
+  cluster = await EitherCluster.start({ nodes: 1 });
   http = new HttpClient(cluster);
   await cluster.createTopic('t', 1, ['message.timestamp.after.max.ms=3600000']);
 });
-test.after(() => cluster.down());
+test.after(() => cluster.close());
 
 function encode({ body, type, path = RECORDS, header = 'Accept: */*' }: Request): Buffer {
   const head = `POST ${path} HTTP/1.1\r\nHost: localhost\r\nContent-Type: ${type}\r\n${header}\r\n`;

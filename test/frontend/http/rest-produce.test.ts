@@ -1,23 +1,23 @@
 /** REST Proxy v2 produce requests, sent to nodes that are not the leader. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { EitherCluster } from '../../support/either-cluster.js';
 import { alterConfig } from '../../support/alter-config.js';
-import { TestCluster } from '../../support/cluster.js';
 import { HttpClient } from './http-client.js';
 
 const JSON_V2 = 'application/vnd.kafka.json.v2+json';
 const BINARY_V2 = 'application/vnd.kafka.binary.v2+json';
 const V2 = 'application/vnd.kafka.v2+json';
 
-let cluster: TestCluster;
+let cluster: EitherCluster;
 let http: HttpClient;
 
 test.before(async () => {
-  cluster = await TestCluster.start();
+  cluster = await EitherCluster.start();
   http = new HttpClient(cluster);
   await cluster.createTopic('orders', 3);
 });
-test.after(() => cluster.kill());
+test.after(() => cluster.close());
 
 async function stored(partition: number): Promise<[unknown, unknown][]> {
   const { json } = await http.ask(3, `/topics/orders/partitions/${partition}/records`);
@@ -113,7 +113,7 @@ test('a request is split by the current dynamic message.max.bytes', async () => 
     ['1000', false],
     [null, true],
   ] as const) {
-    await alterConfig(cluster.bootstrap[0] as string, 'message.max.bytes', limit);
+    await alterConfig(cluster.brokers[0] as string, 'message.max.bytes', limit);
     const { status } = await http.post(2, '/topics/orders', body, JSON_V2);
     assert.is(status === 200, isAccepted, `status ${status} at ${limit}`);
   }

@@ -5,7 +5,7 @@ import * as assert from 'uvu/assert';
 import { crc32c } from '#src/native/crc32c.js';
 import { hasValidCrc, nextOffsetOf, readBatchHeader } from '#src/records/batch.js';
 import { iterateRecords } from '#src/records/records.js';
-import { TestCluster } from '../../support/cluster.js';
+import { EitherCluster } from '../../support/either-cluster.js';
 import { waitFor } from '../../support/wait-for.js';
 import { RawClient } from './raw-client.js';
 
@@ -13,11 +13,11 @@ const SEGMENT_BYTES = 65_536;
 const BATCHES = 60;
 const RECORDS = 20;
 
-let cluster: TestCluster;
+let cluster: EitherCluster;
 let whole: Buffer;
 
 function url(node: number, path: string): string {
-  return `http://127.0.0.1:${cluster.basePort + 200 + node}${path}`;
+  return `http://127.0.0.1:${cluster.address('http', node).port}${path}`;
 }
 
 const STREAM = '/topics/logs/partitions/0/stream';
@@ -63,11 +63,11 @@ async function write(text: string): Promise<void> {
 }
 
 test.before(async () => {
-  cluster = await TestCluster.start();
+  cluster = await EitherCluster.start();
   await cluster.createTopic('logs', 1, [`segment.bytes=${SEGMENT_BYTES}`]);
   for (let i = 0; i < BATCHES; i++) await write(`b${i}`);
 });
-test.after(() => cluster.kill());
+test.after(() => cluster.close());
 
 test('every node streams the same bytes across segments, with Content-Length', async () => {
   for (const node of [1, 2, 3]) {
@@ -131,8 +131,7 @@ test('an out-of-range offset is rejected with the valid range', async () => {
 });
 
 test('a half-close ends a followed stream but not a finite one', async () => {
-  const { topics } = await cluster.status();
-  const leader = topics.find(({ name }) => name === 'logs')?.partitions[0]?.leader as number;
+  const leader = await cluster.leaderOf('logs', 0);
   const ask = (query: string): RawClient => {
     const client = new RawClient(Number(new URL(url(leader, '/')).port));
     client.write(`GET ${STREAM}?${query} HTTP/1.1\r\nHost: localhost\r\n\r\n`);
@@ -213,8 +212,7 @@ test('a resumed download is never spliced after appends, a trim or re-creation',
 });
 
 test('a followed stream receives later writes, even after a failover', async () => {
-  const { topics } = await cluster.status();
-  const leader = topics.find(({ name }) => name === 'logs')?.partitions[0]?.leader as number;
+  const leader = await cluster.leaderOf('logs', 0);
   const other = [1, 2, 3].find((node) => node !== leader) as number;
   const from = BATCHES * RECORDS;
   const response = await new Promise<IncomingMessage>((resolve) => {
@@ -234,7 +232,7 @@ test('a followed stream receives later writes, even after a failover', async () 
   };
   await write('live');
   await isThere(RECORDS);
-  cluster.signal(leader, 'SIGKILL');
+  await cluster.kill(leader);
   for (let i = 0; ; i++) {
     const posted = await fetch(url(other, '/topics/logs/records?partition=0'), {
       method: 'POST',

@@ -1,7 +1,7 @@
 /** The v3 resources from three real nodes: each of them shows the same cluster. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { TestCluster } from '../../support/cluster.js';
+import { EitherCluster } from '../../support/either-cluster.js';
 import { type Answer, HttpClient } from './http-client.js';
 
 const JSON_TYPE = 'application/json';
@@ -10,7 +10,7 @@ const NODES = [1, 2, 3];
 
 type Item = Readonly<Record<string, unknown>>;
 
-let cluster: TestCluster;
+let cluster: EitherCluster;
 let http: HttpClient;
 let base: string;
 
@@ -25,14 +25,14 @@ async function list(node: number, path: string): Promise<Item[]> {
 }
 
 test.before(async () => {
-  cluster = await TestCluster.start();
+  cluster = await EitherCluster.start();
   http = new HttpClient(cluster);
   const [only] = dataOf(await http.ask(1, '/v3/clusters'));
   base = `/v3/clusters/${only?.['cluster_id']}`;
   assert.is(only?.['kind'], 'KafkaCluster');
   assert.is((only?.['metadata'] as Item)['self'], http.url(1, base));
 });
-test.after(() => cluster.kill());
+test.after(() => cluster.close());
 
 test('topics are created, described with their configs, and deleted', async () => {
   const configs = [{ name: 'retention.ms', value: '1000000' }];

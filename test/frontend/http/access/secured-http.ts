@@ -15,7 +15,7 @@ import {
   RESOURCE_TYPES,
   type ResourceType,
 } from '#src/security/acl/acl-binding.js';
-import { TestCluster } from '../../../support/cluster.js';
+import { EitherCluster } from '../../../support/either-cluster.js';
 import { tempDir } from '../../../support/temp-dir.js';
 import { waitFor } from '../../../support/wait-for.js';
 
@@ -44,14 +44,14 @@ export const VIA_FASTIFY = { origin: 'http://localhost', host: 'localhost' };
 const PASSWORD = 'a password for tests';
 
 export class SecuredHttp {
-  readonly #cluster: TestCluster;
+  readonly #cluster: EitherCluster;
   readonly #admin: Admin;
   #markers = 0;
 
-  private constructor(cluster: TestCluster) {
+  private constructor(cluster: EitherCluster) {
     this.#cluster = cluster;
     this.#admin = new kafkajs.Kafka({
-      brokers: [...cluster.bootstrap],
+      brokers: cluster.brokers,
       sasl: { mechanism: 'plain', username: 'admin', password: PASSWORD },
       logLevel: kafkajs.logLevel.NOTHING,
     }).admin();
@@ -71,14 +71,14 @@ export class SecuredHttp {
       initialUsers: ['admin', 'marker', ...users].map((name) => ({ name, passwordFile })),
     };
     const settings = ['group.initial.rebalance.delay.ms=0'];
-    const http = new SecuredHttp(await TestCluster.start({ nodes: 2, config, settings }));
+    const http = new SecuredHttp(await EitherCluster.start({ nodes: 2, config, settings }));
     await http.#admin.connect();
     return http;
   }
 
   async stop(): Promise<void> {
     await this.#admin.disconnect();
-    await this.#cluster.down();
+    await this.#cluster.close();
   }
 
   /** Resolves when both nodes enforce the ACLs. */

@@ -2,14 +2,14 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { readBatchHeader } from '#src/records/batch.js';
-import { TestCluster } from '../../../support/cluster.js';
+import { EitherCluster } from '../../../support/either-cluster.js';
 import { type Answer, RawClient } from '../raw-client.js';
 
-let cluster: TestCluster;
+let cluster: EitherCluster;
 let leader = 0;
 
 function rawClient(node: number): RawClient {
-  return new RawClient(cluster.basePort + 200 + node);
+  return new RawClient(cluster.address('http', node).port);
 }
 
 function produce(body: string, more = ''): string {
@@ -23,19 +23,18 @@ function fetchRequest(path: string, more = ''): string {
 }
 
 async function valuesFrom(offset: number): Promise<string[]> {
-  const base = `http://127.0.0.1:${cluster.basePort + 200 + leader}`;
+  const base = `http://127.0.0.1:${cluster.address('http', leader).port}`;
   const response = await fetch(`${base}/topics/hot/partitions/0/records?offset=${offset}&max=9999`);
   const { records } = (await response.json()) as { records: { value: string }[] };
   return records.map(({ value }) => value);
 }
 
 test.before(async () => {
-  cluster = await TestCluster.start();
+  cluster = await EitherCluster.start();
   await cluster.createTopic('hot', 1);
-  const { topics } = await cluster.status();
-  leader = topics.find(({ name }) => name === 'hot')?.partitions[0]?.leader as number;
+  leader = await cluster.leaderOf('hot', 0);
 });
-test.after(() => cluster.kill());
+test.after(() => cluster.close());
 
 test('many requests in one packet are answered in order, and share batches', async () => {
   const client = rawClient(leader);

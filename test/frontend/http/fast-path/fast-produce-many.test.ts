@@ -6,7 +6,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { HTTP_RECORDS_MAX } from '#src/base/limits.js';
 import { readBatchHeader } from '#src/records/batch.js';
-import { TestCluster } from '../../../support/cluster.js';
+import { EitherCluster } from '../../../support/either-cluster.js';
 import { type Answer, RawClient } from '../raw-client.js';
 
 const LINES = 'application/x-ndjson';
@@ -14,7 +14,7 @@ const ARRAY = 'application/json; charset=utf-8';
 const HOT = '';
 const COLD = 'acks=%61ll';
 
-let cluster: TestCluster;
+let cluster: EitherCluster;
 
 type Sent = {
   readonly body: string | Buffer;
@@ -37,7 +37,7 @@ function request(
 }
 
 function rawClient(node: number): RawClient {
-  return new RawClient(cluster.basePort + 200 + node);
+  return new RawClient(cluster.address('http', node).port);
 }
 
 async function ask(node: number, topic: string, sent: Sent, way: string): Promise<Answer> {
@@ -77,7 +77,7 @@ async function bothWays(topic: string, sent: Sent, node = 1): Promise<Answer> {
 }
 
 async function recordsOf(topic: string, partition: number): Promise<Record<string, unknown>[]> {
-  const base = `http://127.0.0.1:${cluster.basePort + 201}`;
+  const base = `http://127.0.0.1:${cluster.address('http').port}`;
   const path = `/topics/${topic}/partitions/${partition}/records?max=${HTTP_RECORDS_MAX}`;
   const response = await fetch(base + path);
   return ((await response.json()) as { records: Record<string, unknown>[] }).records;
@@ -85,14 +85,14 @@ async function recordsOf(topic: string, partition: number): Promise<Record<strin
 
 test.before(async () => {
   // Two shards: a share may also be for the other one.
-  cluster = await TestCluster.start({ settings: ['num.shards=2'] });
+  cluster = await EitherCluster.start({ settings: ['num.shards=2'] });
   await cluster.createTopic('many', 3);
   await cluster.createTopic('small', 3, ['max.message.bytes=2000']);
   // A node's first request of a kind compiles its schemas: on a busy machine that takes so long
   // that a call to another node may be given up meanwhile.
   for (const node of [1, 2, 3]) await ask(node, 'none', { type: LINES, body: '' }, COLD);
 });
-test.after(() => cluster.kill());
+test.after(() => cluster.close());
 
 test('records for partitions of all nodes are written by the shard, through any node', async () => {
   const keys = Array.from({ length: 40 }, (_, i) => `key-${i}`);

@@ -2,18 +2,18 @@
 import { CompressionTypes, Kafka, logLevel } from 'kafkajs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { TestCluster } from '../../../support/cluster.js';
+import { EitherCluster, processTest } from '../../../support/either-cluster.js';
 import { type Answer, RawClient } from '../raw-client.js';
 
 /** A header that the hot door knows nothing of is the framework's to judge. */
 const COLD = 'Authorization: none\r\n';
 const VALUES = ['plain', '', 'quote " and \\ and \n', 'é😀', '\u0000\u001f', 'x'.repeat(5_000)];
 
-let cluster: TestCluster;
+let cluster: EitherCluster;
 let leader = 0;
 
 function client(): RawClient {
-  return new RawClient(cluster.basePort + 200 + leader);
+  return new RawClient(cluster.address('http', leader).port);
 }
 
 function read(query: string, more = '', topic = 'read'): string {
@@ -30,7 +30,7 @@ async function ask(one: RawClient, request: string): Promise<Answer & { isCold: 
 }
 
 async function produce(body: string | Buffer, type = 'text/plain', topic = 'read'): Promise<void> {
-  const url = `http://127.0.0.1:${cluster.basePort + 200 + leader}/topics/${topic}/records`;
+  const url = `http://127.0.0.1:${cluster.address('http', leader).port}/topics/${topic}/records`;
   const headers = { 'content-type': type };
   const response = await fetch(`${url}?partition=0`, { method: 'POST', headers, body });
   assert.is(response.status, 200, await response.text());
@@ -44,16 +44,15 @@ function told({ headers, body, status }: Answer): unknown {
 
 /** MiB of the leader's process. */
 async function memory(): Promise<number> {
-  const { nodes } = await cluster.status();
+  const { nodes } = await cluster.processes.status();
   return (nodes.find(({ id }) => id === leader)?.rssBytes ?? 0) / 2 ** 20;
 }
 
 test.before(async () => {
-  cluster = await TestCluster.start();
+  cluster = await EitherCluster.start();
   await cluster.createTopic('read', 1);
   await cluster.createTopic('quiet', 1);
-  const { topics } = await cluster.status();
-  leader = topics.find(({ name }) => name === 'read')?.partitions[0]?.leader as number;
+  leader = await cluster.leaderOf('read', 0);
   for (const value of VALUES) await produce(value);
   await produce(Buffer.of(0xff, 0x00), 'application/octet-stream');
   const records = Array.from({ length: 900 }, (_, i) => ({
@@ -61,7 +60,7 @@ test.before(async () => {
   }));
   await produce(JSON.stringify(records), 'application/json');
 });
-test.after(() => cluster.kill());
+test.after(() => cluster.close());
 
 test('a read returns the same response as Fastify', async () => {
   const [hot, cold] = [client(), client()];
@@ -180,7 +179,7 @@ test('a long poll delays the responses behind it', async () => {
   one.close();
 });
 
-test('a client that reads nothing uses bounded memory', async () => {
+processTest('a client that reads nothing uses bounded memory', async () => {
   const request = read('?max=900');
   // 60 MiB of answers, for a few KiB of requests.
   const requests = 700;
@@ -204,9 +203,8 @@ test('a client that reads nothing uses bounded memory', async () => {
 
 test('a compressed batch is read by the framework', async () => {
   await cluster.createTopic('packed', 1);
-  const { topics } = await cluster.status();
-  leader = topics.find(({ name }) => name === 'packed')?.partitions[0]?.leader as number;
-  const kafka = new Kafka({ brokers: [...cluster.bootstrap], logLevel: logLevel.NOTHING });
+  leader = await cluster.leaderOf('packed', 0);
+  const kafka = new Kafka({ brokers: cluster.brokers, logLevel: logLevel.NOTHING });
   const producer = kafka.producer();
   await producer.connect();
   const messages = [{ value: 'packed' }];

@@ -1,14 +1,14 @@
 /** The /queues routes on three nodes. Every response is checked against the OpenAPI document. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { startCluster, type TestCluster } from '#src/testing/start-cluster.js';
+import { EitherCluster } from '../../../support/either-cluster.js';
 import { checkedCaller } from '../checked-caller.js';
 
-let cluster: TestCluster;
+let cluster: EitherCluster;
 let http: Awaited<ReturnType<typeof checkedCaller>>;
 
 test.before(async () => {
-  cluster = await startCluster();
+  cluster = await EitherCluster.start();
   http = await checkedCaller(cluster);
 });
 test.after(() => cluster.close());

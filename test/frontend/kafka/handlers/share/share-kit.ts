@@ -19,7 +19,7 @@ let kits = 0;
 
 /** Node 1 leads all partitions. The group starts at the earliest offset unless `configs` differ. */
 export async function shareKit(
-  cluster: TestCluster,
+  cluster: Pick<TestCluster, 'brokers' | 'clock' | 'settle'>,
   configs: Record<string, string> = {},
   partitions = [0],
 ) {

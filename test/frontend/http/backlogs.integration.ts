@@ -1,0 +1,4 @@
+/** The tests of backlogs.test.ts on real processes. */
+import { runOnProcesses } from '../../support/either-cluster.js';
+
+await runOnProcesses(() => import('./backlogs.test.js'));
