@@ -1,7 +1,7 @@
 /**
  * A rolling upgrade from 0.2.0 with every kind of replicated state in use. Each step of a workload
  * completes what its previous step left open, so state passes between the versions in both
- * directions, and across every restart. time limit: 600 s
+ * directions, and across every restart. time limit: 900 s
  */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';

@@ -200,7 +200,11 @@ test('an exception in Raft is not contained by the connection that led there', a
   throwOnce(Replica.prototype, 'transferLeadership');
   const call = () => service.transferLeadership(keyOf(service), 1, () => {});
   assert.throws(() => service.boundary.run(call), /injected/);
-  const crash = await waitFor('the crash', () => cluster.settle().catch(({ cause }) => cause), SOON);
+  const crash = await waitFor(
+    'the crash',
+    () => cluster.settle().catch(({ cause }) => cause),
+    SOON,
+  );
   assert.equal([isFatal(crash), [...new Set(takeDomains())]], [true, ['node']]);
 });
 
