@@ -4,8 +4,6 @@ import Fastify from 'fastify';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { addRoutes } from '#src/frontend/http/app.js';
-import { systemClock } from '#src/base/clock.js';
-import { ErrorBoundary } from '#src/observability/error-boundary.js';
 import { EitherCluster } from '../../support/either-cluster.js';
 import { HttpClient } from './http-client.js';
 import { type Document, responseChecker } from './response-schemas.js';
