@@ -14,6 +14,12 @@ export function isResourceExhausted(error: unknown): boolean {
   return NO_SPACE.has(codeOf(error)) || isNoDescriptor(error);
 }
 
+/** Whether a full disk is the root cause of a failure. */
+export function isCausedByNoSpace(error: unknown): boolean {
+  if (NO_SPACE.has(codeOf(error))) return true;
+  return error instanceof Error && isCausedByNoSpace(error.cause);
+}
+
 function codeOf(error: unknown): unknown {
   return (error as { code?: unknown } | null)?.code;
 }

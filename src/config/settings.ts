@@ -262,7 +262,7 @@ const NODE_SETTINGS = {
     'bytes',
     64 * MIB,
     { min: 0 },
-    'Reject writes while the disk of the data directory has less free space than this.',
+    'Below this much free disk space, a node takes no new messages. Consumers use the rest.',
   ),
   'replica.lag.time.max.ms': integer(
     'ms',

@@ -23,8 +23,11 @@ export type CoordinatorLog = {
   readonly logStartOffset: Offset;
   readonly highWatermark: Offset;
   readonly logEndOffset: Offset;
-  /** Appends still succeed, so a state machine must itself refuse new message bodies. */
-  readonly isLowOnDisk?: boolean;
+  /**
+   * Whether a needed replica is low on disk space, and has less than `freeBytes` left. Appends
+   * still succeed, so a state machine must itself refuse new message bodies.
+   */
+  lacksSpace?(freeBytes?: number): boolean;
   /** Appends the records as one batch with acks=all, or rejects them, before it returns. */
   append(
     records: readonly CoordinatorRecord[],

@@ -38,9 +38,7 @@ export function coordinatorLogOf(partition: Partition, access: LogAccess): Coord
     get logEndOffset() {
       return partition.replica.logEnd.offset;
     },
-    get isLowOnDisk() {
-      return partition.replica.lacksSpace();
-    },
+    lacksSpace: (freeBytes) => partition.replica.lacksSpace(freeBytes),
     append: (records, done, producer) => {
       const timestamp = clock.wallMs();
       const header = producer && { ...producer, attributes: TRANSACTIONAL_BIT, baseSequence: 0 };

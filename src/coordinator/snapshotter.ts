@@ -80,6 +80,8 @@ export class Snapshotter<Change> {
     if (this.#firstOpenOffset <= this.#log.logStartOffset) return false;
     const { snapshotRecordsMin, snapshotBytesMin, snapshotLiveRatio } = this.#tuning;
     const { liveRecords, liveBytes } = this.#machine;
+    // A snapshot that fills the disk frees nothing and stops every other write.
+    if (this.#log.lacksSpace?.(2 * liveBytes)) return false;
     const { logBytes } = this.#writer;
     const records = this.#log.highWatermark - this.#log.logStartOffset;
     return (

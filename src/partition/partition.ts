@@ -582,10 +582,16 @@ export class Partition implements LocalPartition {
     this.#logStart.committed(entry.logStartOffset);
   }
 
+  /** On a follower, applies the leader's log start ahead of its control entry. */
+  trimTo(leaderStartOffset: Offset): void {
+    const offset = Math.min(leaderStartOffset, this.replica.highWatermark);
+    if (offset > this.log.logStartOffset) this.#orFail(() => this.#logStart.committed(offset));
+  }
+
   /** A storage error stops only this partition. */
-  #expireLogStart(nowMs: MonotonicMs): void {
+  #orFail(change: () => void): void {
     try {
-      this.#logStart.expire(nowMs);
+      change();
     } catch (error) {
       if (!(error instanceof LograftError)) throw error;
       this.failed(error.message);
@@ -628,7 +634,9 @@ export class Partition implements LocalPartition {
   expire(nowMs: MonotonicMs): void {
     this.#acks.expire(nowMs);
     this.#polls.expire(nowMs);
-    if (this.#logStart.isAwaited && this.#failure === null) this.#expireLogStart(nowMs);
+    if (this.#logStart.isAwaited && this.#failure === null) {
+      this.#orFail(() => this.#logStart.expire(nowMs));
+    }
   }
 
   status(): ReplicaStatus {

@@ -15,6 +15,7 @@ const BATCH_BYTES_MAX = 512 * 1024;
 /** A fan-out shares one record until it is encoded for each queue. This bounds the copies. */
 const IN_FLIGHT_BYTES_MAX = 64 * 1024 * 1024;
 const RETRY_MS = 50;
+const LOW_DISK_RETRY_MS = 250;
 const DELETION_CHECK_MS = 1_000;
 
 /** Nothing was appended, and part of the batch may be accepted. */
@@ -24,7 +25,6 @@ const TRANSIENT: readonly PartitionError[] = [
   'NOT_LEADER',
   'UNKNOWN_PARTITION',
   'NOT_ENOUGH_REPLICAS',
-  'STORAGE_FULL',
 ];
 
 export type WriteResult = Pick<ProduceOutcome, 'error' | 'message'>;
@@ -38,7 +38,9 @@ export type OrderedWrite = {
   /** Further records, which go into the same batch. `bytes` includes them. */
   readonly rest?: readonly RecordInput[];
   readonly bytes: number;
-  readonly deadlineMs: MonotonicMs;
+  deadlineMs: MonotonicMs;
+  /** Called whenever low disk space holds the write back. Returns its new deadline. */
+  readonly onLowDisk?: ((deadlineMs: MonotonicMs) => MonotonicMs) | undefined;
   /** Runs once per partition. */
   done(result: WriteResult, key: PartitionKey): void;
 };
@@ -120,6 +122,7 @@ export class OrderedWriter {
     this.#backend.leader(backlog.key).produce(batch, 0, length, options, (outcome) => {
       const { error } = outcome;
       this.#inFlightBytes -= length;
+      if (error === 'STORAGE_FULL') return this.#awaitSpace(backlog, outcome);
       const nowMs = clock.monotonicMs();
       if (error !== null && TRANSIENT.includes(error) && nowMs < deadlineMs) {
         // Otherwise each new write would extend the wait of those before it.
@@ -133,6 +136,23 @@ export class OrderedWriter {
       else this.#complete(backlog, count, outcome);
       this.#resume(backlog);
     });
+  }
+
+  /** Each write waits until its own deadline, which its publisher may extend. */
+  #awaitSpace(backlog: Backlog, refusal: WriteResult): void {
+    const { clock } = this.#backend;
+    const nowMs = clock.monotonicMs();
+    const expired: OrderedWrite[] = [];
+    for (const write of backlog.writes.splice(0)) {
+      write.deadlineMs = write.onLowDisk?.(write.deadlineMs) ?? write.deadlineMs;
+      (nowMs < write.deadlineMs ? backlog.writes : expired).push(write);
+    }
+    const name = formatPartitionKey(backlog.key);
+    if (backlog.writes.length === 0 && this.#backlogs.get(name) === backlog) {
+      this.#backlogs.delete(name);
+    }
+    for (const write of expired) write.done(refusal, backlog.key);
+    clock.after(LOW_DISK_RETRY_MS, () => this.#resume(backlog));
   }
 
   #complete(backlog: Backlog, count: number, result: WriteResult): void {

@@ -154,6 +154,11 @@ export class Cluster {
     this.#node(nodeId).freeBytes = this.#chosen.settings['log.free.bytes.min'] / 2;
   }
 
+  /** Not part of the public API. */
+  diskOf(nodeId: number): TestNode['disk'] {
+    return this.#node(nodeId).disk;
+  }
+
   heal(): void {
     this.#wires.heal();
     for (const node of this.#nodes) {

@@ -59,8 +59,9 @@ export class MemoryDisk extends WriteThrough implements ThreadedDisk {
   };
   /** Total size limit of all files. Lower it to fill the disk. */
   capacityBytes: number;
-  /** Syncs of matching paths fail with EIO and lose their pages. */
+  /** Syncs of matching paths fail with `syncErrorCode` and lose their pages. */
   failSync: RegExp | null = null;
+  syncErrorCode: 'EIO' | 'ENOSPC' = 'EIO';
   failRead: RegExp | null = null;
   /** Files and folders that may be open at the same time. */
   descriptorsMax = Number.MAX_SAFE_INTEGER;
@@ -386,7 +387,7 @@ export class MemoryDisk extends WriteThrough implements ThreadedDisk {
       // The pages are gone and marked clean: a later sync succeeds without them.
       this.counters.failedSyncs += 1;
       if (node.kind === 'file') dropOps(node, upTo, () => undefined);
-      return errnoError('EIO', path);
+      return errnoError(this.syncErrorCode, path);
     }
     if (node.kind === 'directory') {
       applyNames(node.durable, node.ops);

@@ -83,6 +83,10 @@ export class TestNode {
     return this.#incarnation?.broker ?? null;
   }
 
+  get disk(): MemoryDisk {
+    return this.#disk;
+  }
+
   get freeBytes(): number {
     return this.#disk.freeBytes();
   }

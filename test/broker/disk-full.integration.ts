@@ -6,10 +6,12 @@
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, renameSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { connect } from 'amqplib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { TestCluster } from '../support/cluster.js';
 import { waitInSync } from '../support/in-sync.js';
+import { LoopDisk } from '../support/loop-disk.js';
 import { testWith } from '../support/requires.js';
 import { tempDir } from '../support/temp-dir.js';
 import { waitFor } from '../support/wait-for.js';
@@ -143,5 +145,85 @@ testWith(missingMounts, 'tool')('full disks on all nodes, and space again', asyn
   await recorder.judge();
   mounts.close();
 });
+
+const FILE_SYSTEMS = [
+  {
+    name: 'tmpfs',
+    missing: missingMounts,
+    mount: (path: string) => {
+      const mounts = new Mounts();
+      mounts.moveOnto(path);
+      return mounts;
+    },
+  },
+  {
+    name: 'ext4',
+    missing: LoopDisk.missing(),
+    mount: (path: string) => LoopDisk.attach(path, DISK_BYTES),
+  },
+];
+
+for (const { name, missing, mount } of FILE_SYSTEMS) {
+  testWith(missing, 'tool')(`a queue drains and loses nothing on full ${name} disks`, async () => {
+    const settings = [...SETTINGS, `log.free.bytes.min=${FREE_BYTES_MIN}`];
+    const cluster = await TestCluster.start({ settings });
+    await cluster.mustRun(['queue', 'create', 'jobs', '-c', 'queue.retention.ms=0']);
+    await cluster.down();
+    const disks = cluster.nodeIds.map((id) => join(cluster.dataDir, `node-${id}`));
+    const mounts = disks.map((disk) => mount(disk));
+    await cluster.up();
+    const pids = cluster.nodeIds.map((id) => cluster.pid(id));
+    const { host, port } = cluster.address('amqp');
+    const [sender, receiver] = [
+      await connect(`amqp://${host}:${port}`),
+      await connect(`amqp://${host}:${port}`),
+    ];
+    const state = { isBlocked: false, isSending: true, confirmed: 0 };
+    sender.on('blocked', () => (state.isBlocked = true));
+    sender.on('unblocked', () => (state.isBlocked = false));
+    const publisher = await sender.createConfirmChannel();
+    const sending = (async () => {
+      for (; state.isSending; state.confirmed++) {
+        publisher.sendToQueue('jobs', Buffer.alloc(128 << 10), { messageId: `${state.confirmed}` });
+        await publisher.waitForConfirms();
+      }
+    })();
+    const until = (what: string, isMet: () => boolean) =>
+      Promise.race([waitFor(what, isMet, { timeoutMs: 120_000 }), sending]);
+    const progress = (what: string) => {
+      const goal = state.confirmed + 20;
+      return until(what, () => state.confirmed >= goal);
+    };
+
+    fill(disks[2] as string, 0);
+    await progress('confirms with one full disk');
+    rmSync(join(disks[2] as string, 'filler'));
+    await until('the queue to fill the disks', () => state.isBlocked);
+    const received = new Set<string>();
+    const consumer = await receiver.createChannel();
+    await consumer.prefetch(50);
+    await consumer.consume('jobs', (message) => {
+      if (message === null) return;
+      received.add(message.properties.messageId);
+      consumer.ack(message);
+    });
+    await progress('the consumer to free the disks');
+    for (const disk of disks) fill(disk, 0);
+    await until('the full disks to block the publisher', () => state.isBlocked);
+    for (const disk of disks) rmSync(join(disk, 'filler'));
+    await progress('confirms after the disks were full');
+    state.isSending = false;
+    await sending;
+    await waitFor('every message', () => received.size === state.confirmed, { timeoutMs: 120_000 });
+    await waitInSync(cluster, ['jobs']);
+    assert.equal(
+      cluster.nodeIds.map((id) => cluster.pid(id)),
+      pids,
+    );
+    await Promise.all([sender.close(), receiver.close()]);
+    await cluster.down();
+    for (const each of mounts) each.close();
+  });
+}
 
 test.run();

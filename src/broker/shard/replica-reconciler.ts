@@ -66,8 +66,10 @@ export class ReplicaReconciler {
   readonly #failures = new Map<string, Failure>();
   /** Removals whose last step lacked a file descriptor or disk space. */
   readonly #postponed: LocalReplica[] = [];
-  /** Replicas to reopen, with the offset from which recovery must verify the log. */
-  readonly #suspects = new Map<string, Offset>();
+  /** Removals that a failed WAL could not record. */
+  readonly #unrecorded: LocalReplica[] = [];
+  /** Replicas to reopen, with what their recovery must know. */
+  readonly #suspects = new Map<string, Pick<PartitionSpec, 'suspectFrom' | 'hasFailed'>>();
   /** Replicas in the WAL whose empty directories were lost in a power failure. */
   readonly #missingDirectories = new Map<TopicId, PartitionKey[]>();
   #steps: Iterator<void> | null = null;
@@ -114,9 +116,19 @@ export class ReplicaReconciler {
 
   /** Closes a replica that has a corrupt batch at `from`, and recovers its log from there. */
   reopen(group: PartitionKey, from: Offset): void {
-    this.#suspects.set(formatPartitionKey(group), from);
+    this.#suspects.set(formatPartitionKey(group), { suspectFrom: from });
     this.#closeReplica(group);
     this.reconcileTopics([group.topicId]);
+  }
+
+  /** After a full disk: reopens replicas that have failed, and repeats interrupted removals. */
+  recover(groups: readonly PartitionKey[]): void {
+    for (const group of groups) {
+      this.#suspects.set(formatPartitionKey(group), { hasFailed: true });
+      this.#closeReplica(group);
+    }
+    for (const replica of this.#unrecorded.splice(0)) this.#removeFromWals(replica);
+    this.reconcileTopics(groups.map(({ topicId }) => topicId));
   }
 
   /** Retries failed steps. */
@@ -253,7 +265,7 @@ export class ReplicaReconciler {
     const before = this.#failures.get(key);
     try {
       if (before !== undefined) this.#maybeMoveForeign(before);
-      this.#options.shard.open({ ...spec, suspectFrom: this.#suspects.get(key) });
+      this.#options.shard.open({ ...spec, ...this.#suspects.get(key) });
       this.#openCount++;
       this.#suspects.delete(key);
       this.#failures.delete(key);
@@ -324,7 +336,8 @@ export class ReplicaReconciler {
     batches?.remove(replica);
     const finish = (error: Error | null): void => {
       // A WAL error is also reported to the partitions that depend on it.
-      if (error === null && !this.#isClosed) this.#finish(replica);
+      if (error !== null) this.#unrecorded.push(replica);
+      else if (!this.#isClosed) this.#finish(replica);
     };
     wal.flush((error) => {
       if (error === null && batches !== undefined) batches.commit(finish);

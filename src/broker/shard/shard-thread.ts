@@ -41,6 +41,7 @@ import { LocalReplicas } from './local-replicas.js';
 import type { Machine } from '../runtime/machine.js';
 import { shardBackend } from './shard-backend.js';
 import { reportWalRepairs, readFromLeader } from './repair-calls.js';
+import { FullDiskRecovery } from './full-disk-recovery.js';
 import { ReplicaReconciler } from './replica-reconciler.js';
 import { compactionOptions, servePrefixes } from './shard-compaction.js';
 import { ShardBounds } from './shard-bounds.js';
@@ -95,6 +96,7 @@ export class ShardThread {
   readonly #configs: ConfigReader;
   readonly #waiters: MetadataWaiters;
   readonly #reconciler: ReplicaReconciler;
+  readonly #fullDiskRecovery: FullDiskRecovery;
   readonly #local: LocalReplicas;
   readonly #batches: TurnBatches;
   readonly #frontEnds: ShardFrontEnds;
@@ -156,6 +158,15 @@ export class ShardThread {
     this.#local = new LocalReplicas(this.#disk, nodeDir, this.#logger);
     this.#local.scan(index, shards);
     this.#reconciler = this.#makeReconciler(self, shards);
+    this.#fullDiskRecovery = new FullDiskRecovery({
+      disk: this.#disk,
+      wal: this.#wal,
+      dataWal: this.#dataWal,
+      shard: this.#shard,
+      local: this.#local,
+      reconciler: this.#reconciler,
+      logger: this.#logger,
+    });
     this.#view = this.#makeView();
     this.#waiters = new MetadataWaiters(clock);
     this.#router = this.#makeRouter(this.#others);
@@ -256,6 +267,7 @@ export class ShardThread {
     this.#forwarding.tick();
     this.#bounds.reports.tick(nowMs);
     this.#reconciler.tick(nowMs);
+    this.#fullDiskRecovery.tick(nowMs);
     // Nearly everything that startup retains stays live, so collecting more often would not pay.
     if (this.#hasStarted)
       this.#machine.tuneHeap?.(this.#reconciler.openCount * this.#others.length);
@@ -318,6 +330,7 @@ export class ShardThread {
       scrubIntervalMs: settings['log.scrub.interval.ms'],
       scrubBytesPerSecond: settings['log.scrub.bytes.per.second'] / settings['num.shards'],
       readFromLeader: readFromLeader((key) => this.#forwarding.leader(key)),
+      leaderOf: (key) => this.#forwarding.leader(key),
       verifyTransaction: (check, done) => this.#transactions.verify(check, done),
       compaction: compactionOptions({
         machine: this.#machine,

@@ -136,7 +136,8 @@ export class ShardWills implements WillPorts {
       return false;
     }
     this.#warn({ reason: error.message });
-    return error.code !== 'TIMED_OUT';
+    const isLowDisk = error.code === 'STORAGE_FULL' && this.#backend.lowDisks().length > 0;
+    return error.code !== 'TIMED_OUT' && !isLowDisk;
   }
 
   /** The client's ACLs apply, as they are now. */

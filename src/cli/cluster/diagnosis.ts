@@ -105,7 +105,8 @@ function nodeProblems(
     problems.push({ kind: 'contained-error', node, what, help });
   }
   if (response?.isDiskLow === true) {
-    const help = 'free space there, or: lograft topic alter TOPIC -c retention.bytes=BYTES';
+    const help =
+      'free space there, drain a queue, or: lograft topic alter TOPIC -c retention.bytes=BYTES';
     problems.push({ kind: 'disk-full', node, what: 'its disk is almost full', help });
   }
   for (const fault of response?.coordinatorFaults ?? []) {

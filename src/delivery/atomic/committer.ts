@@ -95,7 +95,7 @@ export class Committer {
   }
 
   #makeSpace({ operations, bytes }: Size): boolean {
-    if (bytes > 0 && this.#log.isLowOnDisk) return false;
+    if (bytes > 0 && this.#log.lacksSpace?.()) return false;
     const table = this.#table;
     const { commitsMax, operationsMax, bytesMax, outcomesMax } = this.#parts.commitLimits;
     if (table.outcomes.size >= outcomesMax) this.#evictOutcomes();

@@ -154,7 +154,7 @@ export class HalfStateMachine implements DeltaStateMachine<HalfChange> {
       const isSame = known.topic === topic && known.bodyCrc === bodyCrc;
       return this.#confirm(isSame ? this.#statusOf(known) : { kind: 'conflict' }, respond);
     }
-    const hasSpace = !this.#log.isLowOnDisk && this.#store.hasSpace(group, body.length);
+    const hasSpace = !this.#log.lacksSpace?.() && this.#store.hasSpace(group, body.length);
     if (!hasSpace) return respond({ kind: 'full' });
     const { clock, context, counts } = this.#parts;
     const serial = this.#log.logEndOffset;

@@ -29,7 +29,7 @@ export class RetainedStateMachine implements KeyedStateMachine<RetainedChange> {
   readonly #context: StateMachineContext<RetainedChange>;
   readonly #clock: Clock;
   readonly #limits: RetainedLimits;
-  readonly #log: Pick<CoordinatorLog, 'isLowOnDisk'>;
+  readonly #log: Pick<CoordinatorLog, 'lacksSpace'>;
   readonly #store = new RetainedStore();
   /** The last change of each name that is appended and not yet committed. */
   readonly #pending = new LongKeyMap<RetainedChange>();
@@ -41,7 +41,7 @@ export class RetainedStateMachine implements KeyedStateMachine<RetainedChange> {
     context: StateMachineContext<RetainedChange>,
     clock: Clock,
     limits: RetainedLimits,
-    log: Pick<CoordinatorLog, 'isLowOnDisk'> = {},
+    log: Pick<CoordinatorLog, 'lacksSpace'> = {},
   ) {
     this.#log = log;
     this.#context = context;
@@ -126,7 +126,7 @@ export class RetainedStateMachine implements KeyedStateMachine<RetainedChange> {
     this.#context.write(changes, (error) => finish(error === null));
   }
 
-  /** Applies the fencing rules. A call that they decide gets its result, and has no changes. */
+  /** Applies the fencing and disk space rules. A call that they decide has no changes. */
   #changesOf(call: RetainedCall, decided: Map<RetainedCall, RetainedResult>) {
     if (call.kind === 'fence') {
       const token = randomUuid();
@@ -135,6 +135,9 @@ export class RetainedStateMachine implements KeyedStateMachine<RetainedChange> {
     } else if (call.kind === 'set-fenced') {
       if (this.#tokens.get(call.writer) === call.token) this.#tokens.delete(call.writer);
       else decided.set(call, { kind: 'fenced' });
+    } else if (call.kind === 'set' && call.body !== null && this.#log.lacksSpace?.()) {
+      // Even a replacement grows the log. Wills are exempt, because their move is committed.
+      decided.set(call, { kind: 'full' });
     }
     return decided.has(call) ? [] : changesIn(call);
   }
@@ -148,8 +151,6 @@ export class RetainedStateMachine implements KeyedStateMachine<RetainedChange> {
     for (const change of changes) {
       const { name, body } = change;
       const old = entries.get(name)?.body ?? null;
-      // Even a replacement grows the log.
-      if (body !== null && this.#log.isLowOnDisk) continue;
       const added = old === null && body !== null ? 1 : 0;
       const growth = Math.max(0, sizeOf(name, body) - sizeOf(name, old));
       if (added > 0 && count >= this.#limits.countMax) continue;

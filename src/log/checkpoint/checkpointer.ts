@@ -3,7 +3,7 @@
  * directory. Only then are its operations dropped from the state WAL. Requests made during a write
  * are coalesced into one more write. Runs on the shard thread.
  */
-import { isResourceExhausted } from '../../base/resource-exhaustion.js';
+import { isCausedByNoSpace, isResourceExhausted } from '../../base/resource-exhaustion.js';
 import { writeAtomically } from '../../base/small-file.js';
 import type { Disk, DiskFile } from '../disk/disk.js';
 import { REPLICA_STATE } from '../segment/names.js';
@@ -122,7 +122,9 @@ export class Checkpointer {
       if (this.#isClosed || generation !== this.#generation) return;
       if (error !== null) {
         this.#isRunning = false;
-        this.#host.failed(error);
+        // The next checkpoint writes the temporary file again in full.
+        const isRetried = file.path.endsWith('.tmp') && isCausedByNoSpace(error);
+        if (!isRetried) this.#host.failed(error);
       } else this.#guard(then);
     });
   }

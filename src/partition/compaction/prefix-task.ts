@@ -6,16 +6,17 @@ import { LograftError } from '../../base/errors.js';
 import type { StagedPrefix } from '../../log/compaction/staged-prefix.js';
 import { asStorageError } from '../../log/disk/storage-error.js';
 import type { Partition } from '../partition.js';
+import { lastReserveBytes } from '../shard/shard-space.js';
 import type { CompactionContext } from './compaction-options.js';
 import type { Task } from './task-queue.js';
 
 /**
  * The free space at which a task is abandoned. It is well above the reserve at which produce stops,
  * so that output that does not fit leaves other topics writable. Cleaning frees space, so on a disk
- * that is nearly full already it may use half of the reserve.
+ * that is nearly full already it may use half of what is left.
  */
 export function freeBytesFloor(freeBytesAtStart: number, reserveBytes: number): number {
-  return Math.min(4 * reserveBytes, Math.max(freeBytesAtStart, reserveBytes) / 2);
+  return Math.min(4 * reserveBytes, Math.max(freeBytesAtStart / 2, lastReserveBytes(reserveBytes)));
 }
 
 export abstract class PrefixTask implements Task {

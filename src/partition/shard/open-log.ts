@@ -32,13 +32,15 @@ const ORDINARY: ReadonlySet<RecoveryCase> = new Set([
   'unknown-marks',
 ]);
 
+const PROCESS_CRASH = { isCleanStop: false, isPageCacheLost: false, areBatchesLost: false };
+
 export function openLog(
   options: ShardOptions,
   place: LogLocation,
   spec: PartitionSpec,
 ): { log: PartitionLog; producers: ProducerState } {
   const { disk, wal, batches, clock, logger } = options;
-  const { isCleanStop, isPageCacheLost, areBatchesLost } = options;
+  const { isCleanStop, isPageCacheLost, areBatchesLost } = spec.hasFailed ? PROCESS_CRASH : options;
   const { group, topic, suspectFrom, isLate } = spec;
   const { directory, files, repairs } = place;
   const name = { topic, partition: group.partition };

@@ -16,6 +16,7 @@ import type { TransactionVerifier } from '../access.js';
 import type { CompactionOptions } from '../compaction/compaction-options.js';
 import type { Partition, PublishLimits } from '../partition.js';
 import type { BatchCodecs } from '../../records/batch-codecs.js';
+import type { PartitionAccess } from '../access.js';
 import type { SegmentAge } from './expiry-check.js';
 
 /** A local replica as the cluster image describes it. `configs` are the effective ones. */
@@ -32,6 +33,8 @@ export type PartitionSpec = {
   readonly isLate?: boolean | undefined;
   /** The log is corrupt from this offset on. See {@link ShardOptions.onCorruption}. */
   readonly suspectFrom?: Offset | undefined;
+  /** The log has failed in this process, so it is recovered as after a process crash. */
+  readonly hasFailed?: boolean | undefined;
 };
 
 export type ShardOptions = {
@@ -77,6 +80,8 @@ export type ShardOptions = {
   readonly scrubBytesPerSecond: number;
   /** Without it, a corrupt replica is truncated instead of repaired in place. */
   readonly readFromLeader?: ReadFromLeader | undefined;
+  /** Without it, a follower that lags on a low disk frees space only when it is reset. */
+  readonly leaderOf?: ((key: PartitionKey) => Pick<PartitionAccess, 'offsetFor'>) | undefined;
   /** Without it, nothing is compacted. */
   readonly compaction?: CompactionOptions | undefined;
   /** Role, epoch or serving state of a partition changed. */

@@ -5,20 +5,24 @@
 import type { NodeId } from '../../base/units.js';
 import type { ShardOptions } from './shard-options.js';
 
-const MOVE_RESERVE_BYTES_MAX = 1024 ** 3;
+const LAST_RESERVE_BYTES_MAX = 1024 ** 3;
+
+/** Moves and cleaning leave this much of the headroom to acks, snapshots and control entries. */
+export function lastReserveBytes(freeBytesMin: number): number {
+  return Math.min(freeBytesMin / 4, LAST_RESERVE_BYTES_MAX);
+}
 
 type Options = Pick<ShardOptions, 'self' | 'disk' | 'directory' | 'freeBytesMin' | 'logger'>;
 
 export class ShardSpace {
   /** The free bytes of each node that has less than log.free.bytes.min. */
   readonly lowDisks = new Map<NodeId, number>();
-  /** Moves leave this much of the headroom to acks, snapshots and control entries. */
   readonly moveReserveBytes: number;
   readonly #options: Options;
 
   constructor(options: Options) {
     this.#options = options;
-    this.moveReserveBytes = Math.min(options.freeBytesMin / 4, MOVE_RESERVE_BYTES_MAX);
+    this.moveReserveBytes = lastReserveBytes(options.freeBytesMin);
   }
 
   get isLow(): boolean {

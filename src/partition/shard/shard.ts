@@ -24,6 +24,7 @@ import { appendRulesOf, minInSyncOf } from '../incoming-batch.js';
 import { PendingConfirmations } from './pending-confirmations.js';
 import { Partition } from '../partition.js';
 import { PartitionMeter } from '../partition-meter.js';
+import { LaggingTrims } from './lagging-trims.js';
 import { openLog } from './open-log.js';
 import { saveProducers } from '../producers/producer-recovery.js';
 import type { CodecQueueContext } from '../codec-queue.js';
@@ -70,6 +71,7 @@ export class Shard {
   readonly #verification: VerificationContext;
   readonly #retention: RetentionScheduler;
   readonly #space: ShardSpace;
+  readonly #laggingTrims: LaggingTrims;
   #isDiskHung = false;
   #nextDiskCheckMs: MonotonicMs = 0;
   #nextCheckpointMs: MonotonicMs;
@@ -100,6 +102,7 @@ export class Shard {
     this.#codecContext = { codecs: options.codecs, clock: options.clock, queuedBytes: 0 };
     this.#verification = new VerificationContext(options.clock, options.verifyTransaction);
     this.#space = new ShardSpace(options);
+    this.#laggingTrims = new LaggingTrims(options);
     this.#retention = new RetentionScheduler(options, this.#space.lowDisks);
     this.compaction =
       options.compaction &&
@@ -422,6 +425,7 @@ export class Shard {
     if (!isDue && !hasChanged) return;
     this.#nextDiskCheckMs = nowMs + DISK_CHECK_MS;
     if (this.#space.isLow || this.#isDiskHung) this.#transferLeaderships();
+    if (this.#space.isLow) this.#laggingTrims.step(this.#awake);
     if (!hasChanged || this.#space.isLow) return;
     for (const { replica } of this.#partitions.values()) replica.onSpaceAvailable();
   }

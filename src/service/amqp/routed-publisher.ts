@@ -119,8 +119,15 @@ export class RoutedPublisher {
     return { message, key: recordKey, headers, targets, bytes };
   }
 
-  /** Completes when every target has committed or failed. The body must not change until then. */
-  write(routed: RoutedMessage, done: (failure: WriteResult | null) => void): void {
+  /**
+   * Completes when every target has committed or failed. The body must not change until then. Low
+   * disk space is no failure for as long as `keepsWaiting` returns true.
+   */
+  write(
+    routed: RoutedMessage,
+    done: (failure: WriteResult | null) => void,
+    keepsWaiting?: () => boolean,
+  ): void {
     const { message, key, headers, targets, bytes } = routed;
     const { clock } = this.#backend;
     let left = targets.length;
@@ -137,6 +144,9 @@ export class RoutedPublisher {
       record: { key, value: message.body, headers, timestamp: clock.wallMs() },
       bytes,
       deadlineMs: clock.monotonicMs() + WRITE_TIMEOUT_MS,
+      onLowDisk:
+        keepsWaiting &&
+        ((deadlineMs) => (keepsWaiting() ? clock.monotonicMs() + WRITE_TIMEOUT_MS : deadlineMs)),
       done: boundary.guard((result, { topicId }) => {
         mayBeStale ||= result === QUEUE_DELETED && message.exchange === '';
         // A full queue is expected, and must not hide another queue's failure.

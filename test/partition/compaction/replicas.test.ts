@@ -3,6 +3,7 @@ import kafkajs, { type Admin } from 'kafkajs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { RACK_AWARE_SELECTOR } from '#src/config/settings.js';
+import type { Cluster } from '#src/testing/cluster.js';
 import { type LogLine, startCluster, type TestCluster } from '#src/testing/start-cluster.js';
 import { kafkaOf, readTopic, until } from '../../testing/kafka.js';
 import { KeyedTopic, TOPIC } from './keyed-topic.js';
@@ -173,7 +174,8 @@ test('a disk that fills during cleaning loses nothing and keeps tombstones', asy
   // Node 3 is still sealing its output when the others have finished.
   cluster.slowDisk(3, 400);
   await reach('b=1 a', [1, 2]);
-  cluster.fillDisk(3);
+  const disk = (cluster as Cluster).diskOf(3);
+  disk.capacityBytes = disk.usedBytes + (8 << 20);
   await expireTombstones();
   await cluster.clock.advance(2 * RETENTION_MS);
   assert.equal([await topic.read(1), await topic.read(3)], ['b=1 a', 'a=1 b=1 a']);

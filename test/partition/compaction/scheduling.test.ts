@@ -49,7 +49,7 @@ test('tasks take turns, and a failing one backs off', () => {
 
 test('a task stays clear of the produce reserve unless the disk is nearly full', () => {
   const floors = [10_000, 200, 60, 0].map((freeBytes) => freeBytesFloor(freeBytes, 64));
-  assert.equal(floors, [256, 100, 32, 32]);
+  assert.equal(floors, [256, 100, 30, 16]);
 });
 
 test.run();

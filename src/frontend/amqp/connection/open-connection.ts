@@ -25,6 +25,9 @@ type Transport = Pick<ChannelHost, 'id' | 'output' | 'contentBudget' | 'report' 
   readonly input: FrameInput;
 };
 
+/** Longer than the interval at which a waiting publish is retried. */
+const LOW_DISK_MS = 1_000;
+
 export class OpenConnection implements ChannelHost {
   readonly id: number;
   readonly name: string;
@@ -46,6 +49,8 @@ export class OpenConnection implements ChannelHost {
   #onBacklogEmpty: (() => void) | null = null;
   /** Only a publish blocks a connection, so that those of consumers go on. */
   #blockedBy: 'disk' | 'quota' | null = null;
+  /** A queue's own replicas can be low on space while most nodes are not. */
+  #lowDiskUntilMs = Number.NEGATIVE_INFINITY;
   #state: 'open' | 'draining' | 'closed' = 'open';
 
   /** Throws AmqpError. */
@@ -136,13 +141,20 @@ export class OpenConnection implements ChannelHost {
   onPublish(): void {
     const { service, output } = this;
     const wasFull = this.#blockedBy === 'disk';
-    const isFull = service.isLowOnDisk();
+    const isFull = service.isLowOnDisk() || service.clock.monotonicMs() < this.#lowDiskUntilMs;
     if (isFull) this.#blockedBy = 'disk';
     else this.#blockedBy = service.quota.throttleMs('produce') > 0 ? 'quota' : null;
     if (isFull === wasFull || !this.hasCapability('connection.blocked')) return;
     if (isFull) output.method(0, 'connection.blocked', { reason: 'low on disk' });
     else output.method(0, 'connection.unblocked', {});
   }
+
+  readonly onLowDisk = (): boolean => {
+    if (!this.isOpen) return false;
+    this.#lowDiskUntilMs = this.service.clock.monotonicMs() + LOW_DISK_MS;
+    this.onPublish();
+    return true;
+  };
 
   onChannelClosed(id: number): void {
     this.#channels.delete(id);

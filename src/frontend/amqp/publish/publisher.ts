@@ -117,12 +117,13 @@ export class Publisher {
     if (isMandatory && routed.targets.length === 0) this.#return(routed.message);
     this.#inFlight++;
     connection.hold(bytes);
-    this.#router.write(routed, (failure) => {
+    const done = (failure: WriteResult | null): void => {
       if (failure !== null) this.#fail(tag, failure);
       else if (tag !== undefined) this.#confirms?.ack(tag);
       if (--this.#inFlight === 0 && routed.targets.length > 0) this.#onIdle();
       connection.release(bytes);
-    });
+    };
+    this.#router.write(routed, done, connection.onLowDisk);
   }
 
   #onIdle(): void {

@@ -20,6 +20,7 @@ import {
   type DataWalFile,
   type BatchOwner,
   DataWalFiles,
+  dataWalFileNames,
   FILE_START_BYTES,
   LastOffsets,
 } from './data-wal-files.js';
@@ -68,6 +69,8 @@ const BUFFER_BYTES = 256 << 10;
 const COPIED_BYTES_MAX = 32 << 10;
 /** Start syncing segments when this fraction of `filesMax` is in use. */
 const LIVE_SHARE = 1 / 4;
+/** Kept at the end of the last file, so that topics can be deleted on a full disk. */
+const TRUNCATIONS_SHARE = 1 / 64;
 /** Limit on logs syncing their segments concurrently. */
 const SYNCING_MAX = 16;
 const NO_GROUP: PartitionKey = { topicId: '', partition: 0 };
@@ -75,10 +78,11 @@ const NO_BODY = Buffer.alloc(0);
 
 export class DataWal {
   readonly #disk: Disk;
-  readonly #files: DataWalFiles;
+  readonly #directory: string;
+  #files: DataWalFiles;
   readonly #owners = new PartitionMap<BatchOwner>();
   /** The offsets that replay could find for each partition, even in freed files. */
-  readonly #lastOffsets = new LastOffsets();
+  #lastOffsets = new LastOffsets();
   /** The WAL position after each partition's pending truncation frame. */
   readonly #truncations = new PartitionMap<WalPosition>();
   /** Frames of the current file, from `#writtenTo` on. */
@@ -114,6 +118,7 @@ export class DataWal {
   private constructor(options: DataWalOptions) {
     const { disk, directory, fileBytes = FILE_BYTES, filesMax = FILES_MAX } = options;
     this.#disk = disk;
+    this.#directory = directory;
     this.#files = new DataWalFiles({ disk, directory, fileBytes, filesMax });
     this.#position = this.#files.firstPlace;
     this.#wantedTo = this.#position;
@@ -185,7 +190,8 @@ export class DataWal {
     const file = this.#fileWith(frameBytes(group, 0), true);
     if (file === null) {
       // Replay would restore the truncated batches, so the WAL is no longer safe to use.
-      return this.#fail(new Error('no space to record a truncation'));
+      const error = new Error('no space to record a truncation');
+      return this.#fail(Object.assign(error, { code: 'ENOSPC' }));
     }
     const fields = { kind: KIND_TRUNCATE, group, segmentBase: from, filePosition: 0, bodyBytes: 0 };
     this.#appendFrame(file, fields as FrameFields, NO_BODY, 0);
@@ -250,6 +256,40 @@ export class DataWal {
     for (let i = Math.min(SYNCING_MAX, left); i > 0; i--) next();
   }
 
+  /**
+   * Ends a failure by starting a new run, as a restart would. `replay` must restore this run's
+   * batches from the files, and all logs must be reopened afterwards. Blocks. Throws, and stays
+   * failed, if a step fails.
+   */
+  recover(replay: () => void): void {
+    if (this.#isSyncing || this.#isClosed) throw this.#failure;
+    const [disk, directory] = [this.#disk, this.#directory];
+    for (const name of dataWalFileNames(disk, directory)) {
+      disk.clearWriteFailure(`${directory}/${name}`);
+    }
+    replay();
+    const { fileBytes, filesMax } = this.#files;
+    this.#files.close();
+    this.#files = new DataWalFiles({ disk, directory, fileBytes, filesMax });
+    this.#position = this.#files.firstPlace;
+    this.#wantedTo = this.#position;
+    this.#syncedTo = this.#position;
+    this.#recordedSyncedTo = this.#position;
+    this.#bufferedBytes = 0;
+    this.#lastOffsets = new LastOffsets();
+    this.#truncations.clear();
+    const failure = this.#failure;
+    this.#failure = null;
+    try {
+      this.#begin();
+      // Only a new run invalidates the frames of the old one.
+      if (this.#files.current === null) throw failure;
+    } catch (error) {
+      this.#fail(error);
+      throw error;
+    }
+  }
+
   closeAbruptly(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
@@ -270,8 +310,10 @@ export class DataWal {
   /** Returns a file with `bytes` free, switching files if necessary, or null. */
   #fileWith(bytes: number, isNeeded = false): DataWalFile | null {
     const { current, fileBytes } = this.#files;
-    // Leave space for the end-of-file frame.
-    const fits = (usedBytes: number): boolean => usedBytes + bytes + FRAME_FIXED_BYTES <= fileBytes;
+    // Leave space for the end-of-file frame, and for truncations if no file can follow.
+    const spareBytes = isNeeded || this.#files.hasFree ? 0 : fileBytes * TRUNCATIONS_SHARE;
+    const endBytes = fileBytes - FRAME_FIXED_BYTES - spareBytes;
+    const fits = (usedBytes: number): boolean => usedBytes + bytes <= endBytes;
     if (current !== null && fits(current.usedBytes)) return current;
     const hasFree = this.#files.hasFree || (isNeeded && this.#files.ensureFree());
     if (!fits(FILE_START_BYTES) || !hasFree) return null;

@@ -36,6 +36,15 @@ export class WalFiles {
     this.#disk.syncDirectory(this.#directory);
   }
 
+  /** New descriptors, without the failures of the old ones. */
+  reopen(): void {
+    this.close();
+    for (const path of this.#paths) {
+      this.#disk.clearWriteFailure(path);
+      this.#files.push(this.#disk.openFile(path, 'existing'));
+    }
+  }
+
   at(slot: number): DiskFile {
     return this.#files[slot] as DiskFile;
   }

@@ -28,7 +28,8 @@ export class WalMirror {
       this.#files.set(path, file);
       this.#disk.writeSoon(file, position, bytes);
     } catch {
-      // Writes to the primary file report disk failures.
+      // Writes to the primary file report disk failures. Later frames are mirrored again.
+      this.#disk.clearWriteFailure(path);
     }
   }
 

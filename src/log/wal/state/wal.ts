@@ -270,6 +270,22 @@ export class Wal {
     if (!isWanted && generation === this.#generation) this.#wantedTo = wantedTo;
   }
 
+  /**
+   * Ends a failure by writing the whole state from memory as a new generation, so nothing depends
+   * on pages whose write or sync has failed. Blocks. Throws, and stays failed, if that fails.
+   */
+  recover(): void {
+    if (this.#isSyncing || this.#isClosed) throw this.#failure;
+    for (const done of this.#waiting.splice(0)) done(this.#failure);
+    this.#files.reopen();
+    // Until this file has been synced once, the other one holds the only durable state.
+    if (this.#writePosition >= 0 && this.#syncedTo === 0) this.#slot = 1 - this.#slot;
+    this.#writePosition = -1;
+    this.#failure = null;
+    this.#enqueue({ kind: 'nothing' });
+    this.flushNow();
+  }
+
   /** Flushes, blocking, and closes the files. */
   closeCleanly(): void {
     if (this.#failure === null && !this.#isClosed) this.flushNow();
