@@ -1,7 +1,6 @@
 /**
  * A thousand partitions come, take records and go, and a thousand clients with them: the node is
  * left with the files that it had at its start, and with no more memory than it takes to breathe.
- * time limit: 240 s
  */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';

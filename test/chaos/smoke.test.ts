@@ -4,7 +4,6 @@
  */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { slowTest } from '../support/slow-cases.js';
 import { sleep } from '../support/wait-for.js';
 import { kill, killAll } from './faults/crash.js';
 import type { FaultKind } from './faults/fault.js';
@@ -37,7 +36,7 @@ test('nothing acknowledged is lost over a kill, a pause and a kill of everybody'
   assert.ok(result.acked > 1_000, `only ${result.acked} records were acknowledged`);
 });
 
-slowTest('a fault that nobody counted, and a partition without acks, fail the run', async () => {
+test('a fault that nobody counted, and a partition without acks, fail the run', async () => {
   const idle: FaultKind = {
     ...kill,
     kind: 'idle',

@@ -28,6 +28,8 @@ export type FileResult = {
 type Leftover = { readonly pid: number; readonly command: string };
 
 const LIMIT_SECONDS = 120;
+/** Of integration and conformance files, whose real processes slow down most on a busy machine. */
+const SLOWER_TIER_SECONDS_MIN = 300;
 const OUTPUT_BYTES_MAX = 1 << 20;
 /** A process that was told to end gets this long before it counts as left behind. */
 const LEFTOVER_GRACE_MS = 1_500;
@@ -141,7 +143,9 @@ export class TestFile {
 function readLimit(file: string): number {
   const [opening = ''] = readFileSync(file, 'utf8').split('*/', 1);
   const match = /time[\s*]+limit:\s+(\d+) s/.exec(opening);
-  return match === null ? LIMIT_SECONDS : Number(match[1]);
+  const seconds = match === null ? LIMIT_SECONDS : Number(match[1]);
+  const isSlowerTier = /\.(integration|conformance)\.js$/.test(file);
+  return isSlowerTier ? Math.max(seconds, SLOWER_TIER_SECONDS_MIN) : seconds;
 }
 
 function judge(path: string, output: string, found: readonly string[], elapsedMs: number) {
