@@ -33,6 +33,13 @@ export type BrokerProfile = (typeof BROKER_PROFILES)[number];
 export const PARTITIONS = 2;
 export const REPLICAS = 3;
 
+/** Far above what a simulation writes, so only a fault takes a disk below it. */
+export const FREE_BYTES_MIN = 1 << 30;
+
+/** Described in `lasting-fault.ts`. */
+export const LASTING_FAULTS = ['pause-all', 'lasting-cut', 'low-disk'] as const;
+export type LastingFault = (typeof LASTING_FAULTS)[number];
+
 /** Moments that a fault can be aimed at, because a random time rarely hits them. */
 const STEPS = {
   transactions: ['transaction-state', 'marker'],
@@ -92,6 +99,8 @@ export type BrokerPlan = {
   /** Like the times of faults and operations, this counts from the topic's creation. */
   readonly faultsUntilMs: number;
   readonly faults: readonly TimedFault[];
+  /** Follows the other faults, once the cluster has healed. */
+  readonly lastingFault: LastingFault | null;
   readonly operations: readonly { readonly atMs: number; readonly operation: BrokerOperation }[];
 };
 
@@ -117,6 +126,7 @@ export function makeBrokerPlan(seed: number, profile: BrokerProfile): BrokerPlan
     prefixChunkBytes: random.pick([200, 2_000, 1 << 20]),
     faultsUntilMs,
     faults: makeTimedFaults(random.fork(), nodes, faultsUntilMs),
+    lastingFault: LASTING_FAULTS[seed % (LASTING_FAULTS.length + 1)] ?? null,
     operations: Array.from({ length: random.int(2, 14) }, () => ({
       atMs: random.int(0, faultsUntilMs),
       operation: makeOperation(random, profile),
@@ -162,7 +172,8 @@ function makeTimedFaults(random: Prng, nodes: number, faultsUntilMs: number): Ti
 function makeSettings(random: Prng): Settings {
   return {
     'auto.leader.rebalance.enable': random.chance(0.5),
-    'log.free.bytes.min': 1,
+    'coordinator.verify.interval.ms': 1,
+    'log.free.bytes.min': FREE_BYTES_MIN,
     'log.scrub.interval.ms': 5_000,
     'log.wal.file.bytes': 64 << 10,
     'log.wal.batch.files.max': random.pick([2, 4]),

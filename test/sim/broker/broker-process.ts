@@ -3,12 +3,13 @@ import type { CancelTimer, TimerClock } from '#src/base/clock.js';
 import { threadCleaner } from '#src/broker/cleaner/thread-cleaner.js';
 import { type Machine, thisMachine } from '#src/broker/runtime/machine.js';
 import { KafkaFrontEnd } from '#src/frontend/kafka/kafka-front-end.js';
+import type { Logger } from '#src/observability/logger.js';
 import type { ShardService } from '#src/service/service.js';
 import type { MemoryDisk } from '#src/testing/memory-disk.js';
 import type { PeerWires, WireEnd } from '#src/testing/peer-wires.js';
 import type { NodeClock } from '../node-clock.js';
 import { branchLogger, writeBehind } from '../node-parts.js';
-import type { World } from '../world.js';
+import { Violation, type World } from '../world.js';
 import { kafkaPortOf, SimSockets } from './stream-network.js';
 
 type ProcessOptions = {
@@ -46,7 +47,7 @@ export class BrokerProcess {
     const socketParts = { nodeId, wires, inTransit, clientPorts, readRange, soon: clock.soon };
     this.machine = {
       clock,
-      logger: (_fields, level) => ({ ...branchLogger(world, nodeId), level }),
+      logger: (_fields, level) => ({ ...this.#logger(), level }),
       disk: () => {
         const files = writeBehind(disk, clock, world);
         return { disk: files, syncCount: () => 0, shutDown: async () => files.finish() };
@@ -88,6 +89,26 @@ export class BrokerProcess {
     this.#isKilled = true;
     wires.closeAll(nodeId);
     wires.closeAll(kafkaPortOf(nodeId));
+  }
+
+  /** A contained exception fails the run, and so does a coordinator log that contradicts itself. */
+  #logger(): Logger {
+    const { world, nodeId } = this.#o;
+    const logger = branchLogger(world, nodeId);
+    const failOn =
+      (log: Logger['error']): Logger['error'] =>
+      (fields, message) => {
+        log(fields, message);
+        const { stack, what, detail } = fields as Record<string, string | undefined>;
+        const problem = 'domain' in fields ? stack : what === 'coordinator' ? detail : undefined;
+        // A process that is killed in a write runs on to the end of its event.
+        if (problem === undefined || !this.isAlive) return;
+        const invariant = what === 'coordinator' || problem.includes('(S1)') ? 'S1' : 'assert';
+        world.after(0, () => {
+          throw new Violation(invariant, `node ${nodeId}: ${problem}`);
+        });
+      };
+    return { ...logger, warn: failOn(logger.warn), error: failOn(logger.error) };
   }
 
   /** Imported statically, because a dynamic import completes in real time. */

@@ -17,6 +17,7 @@ import { DeliveryWorkload } from './delivery/delivery-workload.js';
 import { QueueModel } from './delivery/queue-model.js';
 import type { ClientContext } from './kafka-client.js';
 import { runPlainProducer } from './keyed-producer.js';
+import { runLastingFault } from './lasting-fault.js';
 import { Ledger } from './ledger.js';
 import { LockWorkload } from './lock-workload.js';
 import { MqttWorkload } from './mqtt-workload.js';
@@ -40,6 +41,7 @@ export function simulateBrokers(plan: BrokerPlan, options: SimOptions): Promise<
 class BrokerSimulation {
   readonly #context: ClientContext;
   readonly #cluster: SimCluster;
+  readonly #network: StreamNetwork;
   readonly #operator: Operator;
   readonly #injector: Injector;
   /** Replaces the Kafka clients and their topic. */
@@ -51,6 +53,7 @@ class BrokerSimulation {
   constructor(plan: BrokerPlan, world: World) {
     const random = new Prng(plan.seed ^ 0x5eed);
     const network = new StreamNetwork(world, random.fork(), plan.delayMsMax);
+    this.#network = network;
     const ledger = new Ledger();
     const queues = plan.delivery ? new QueueModel(world, plan.delivery) : null;
     const atomic = plan.profile === 'atomic' ? new AtomicModel(world) : null;
@@ -123,11 +126,15 @@ class BrokerSimulation {
   }
 
   async #demandProgress(): Promise<void> {
-    const { world, logs } = this.#context;
+    const { world, logs, plan } = this.#context;
     await eventually(world, 'L1', () => {
       const stuck = this.#producers.find((each) => !each.hasCommittedSinceHealing);
       return this.#cluster.whyUnready() ?? (stuck && `${stuck.id} commits no transaction`);
     });
+    if (plan.lastingFault !== null) {
+      const parts = { context: this.#context, cluster: this.#cluster, network: this.#network };
+      await runLastingFault(plan.lastingFault, parts);
+    }
     this.#context.phase = 'stopped';
     await this.#joinTasks('L1');
     await sleep(world, DRAIN_MS);

@@ -1,13 +1,13 @@
 /**
  * Fixed seeds of the whole-broker simulator. Repeat one with
- * `npm run sim -- --profile NAME --seed N --runs 1 --trace`. time limit: 240 s
+ * `npm run sim -- --profile NAME --seed N --runs 1 --trace`. time limit: 600 s
  */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { runCampaign, type Totals } from '../campaign.js';
 import { planOf, run } from '../scenario.js';
 import { tuneV8 } from '../v8-tuning.js';
-import type { BrokerProfile } from './broker-plan.js';
+import { type BrokerProfile, LASTING_FAULTS } from './broker-plan.js';
 
 /** Any change to the broker's timing changes a run, so a few more seeds may fill in. */
 const SEEDS_MAX = 12;
@@ -28,6 +28,7 @@ async function cover(profile: BrokerProfile, first: number, names: readonly stri
 
 test('transactions keep their invariants under faults', async () => {
   await cover('transactions', 301, [
+    ...LASTING_FAULTS,
     'transaction-v1-commit',
     'transaction-v1-abort',
     'transaction-v2-commit',
@@ -45,6 +46,7 @@ test('transactions keep their invariants under faults', async () => {
 
 test('compaction keeps its invariants under faults', async () => {
   await cover('compaction', 603, [
+    ...LASTING_FAULTS,
     'removed-superseded',
     'removed-aborted',
     'removed-tombstone',
@@ -58,7 +60,7 @@ test('compaction keeps its invariants under faults', async () => {
 });
 
 test('delivery keeps its invariants under faults', async () => {
-  await cover('delivery', 1, ['pushed', 'pulled', 'redriven', 'half-committed', 'queue-trimmed']);
+  await cover('delivery', 1, [...LASTING_FAULTS, 'pushed', 'pulled', 'redriven', 'half-committed', 'queue-trimmed']);
 });
 
 test('traces match what consumers saw under faults', async () => {
@@ -70,16 +72,16 @@ test('scheduled messages arrive once, in order and not early under faults', asyn
 });
 
 test('a queue lock has one holder under faults', async () => {
-  await cover('locks', 1, ['lock-renewed', 'lock-refused', 'aimed-at-group-state']);
+  await cover('locks', 1, [...LASTING_FAULTS, 'lock-renewed', 'lock-refused', 'aimed-at-group-state']);
 });
 
 test('atomic commits are all or nothing, and exactly once, under faults', async () => {
-  await cover('atomic', 1, ['atomic-committed', 'atomic-aborted', 'atomic-duplicate']);
+  await cover('atomic', 1, [...LASTING_FAULTS, 'atomic-committed', 'atomic-aborted', 'atomic-duplicate']);
 });
 
 test('an MQTT session gets each QoS 2 message once under faults and takeovers', async () => {
   const sessions = ['publish-resent', 'session-taken-over', 'aimed-at-session-state'];
-  await cover('mqtt', 1, [...sessions, 'message-resent', 'will-published']);
+  await cover('mqtt', 1, [...LASTING_FAULTS, ...sessions, 'message-resent', 'will-published']);
 });
 
 test('two runs of a plan are the same', async () => {

@@ -30,6 +30,8 @@ export class SimCluster {
   /** The number of steps that each fault still skips. */
   readonly #aimed = new Map<AimedFault, number>();
 
+  #onCoordinatorWrite: (() => void) | null = null;
+
   constructor(context: ClientContext, inject: (fault: Fault) => void) {
     const { plan, world, wires, random } = context;
     this.#context = context;
@@ -57,6 +59,12 @@ export class SimCluster {
     this.#aimed.set(aimed, aimed.skips);
   }
 
+  nextCoordinatorWrite(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#onCoordinatorWrite = resolve;
+    });
+  }
+
   onOpened(shard: Shard, partition: Partition): void {
     const { log, replica, topic } = partition;
     const folder = shard.folderOf(topic, 0);
@@ -67,6 +75,7 @@ export class SimCluster {
       if (replica.role === 'leader') {
         const batch = Buffer.from(bytes.subarray(start, start + length));
         this.#commitsOf(partition)?.onLeaderAppend(batch);
+        if (partition.isInternal) this.#onCoordinatorWrite?.();
         if (topic === TRANSACTIONS_TOPIC) this.#onStep(node, 'transaction-state');
         if (topic === OFFSETS_TOPIC) this.#onStep(node, 'group-state');
         if (topic === MQTT_SESSIONS_TOPIC) this.#onStep(node, 'session-state');

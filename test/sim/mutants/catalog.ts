@@ -720,6 +720,33 @@ export const MUTANTS: readonly Mutant[] = [
       { in: 'src/delivery', find: 'this.#tokens.get(call.writer) === call.token', replace: 'true' },
     ],
   },
+  {
+    name: 'resumed-coordinator-skips-its-uncommitted-records',
+    killedBy: { seed: 4, profile: 'atomic' },
+    patches: [
+      {
+        in: 'src/coordinator',
+        find: 'loader.step(log.logEndOffset,',
+        replace: 'loader.step(log.highWatermark,',
+      },
+    ],
+  },
+  {
+    name: 'low-disk-refuses-acks',
+    killedBy: { seed: 2, profile: 'locks' },
+    patches: [
+      {
+        in: 'src/partition',
+        find: '(options.isInternal !== true || isHistoryTopic(this.topic))',
+        replace: 'true',
+      },
+    ],
+  },
+  {
+    name: 'cut-link-is-not-relayed',
+    killedBy: { seed: 1, profile: 'locks' },
+    patches: [{ in: 'src/replication', find: 'this.#relays.set(relay, REPLY_TICKS);', replace: '' }],
+  },
 
   ...DELIVERY_MUTANTS,
   {

@@ -1,6 +1,7 @@
 /** Calls the service layer of simulated brokers, as the front end of a queue protocol does. */
 import { LograftError } from '#src/base/errors.js';
 import { metadataApi } from '#src/protocol/kafka/messages/metadata.js';
+import { HalfMessageError } from '#src/service/half/half-types.js';
 import type { ShardService } from '#src/service/service.js';
 import type { BrokerNode } from '../broker-node.js';
 import { type ClientContext, KafkaClient } from '../kafka-client.js';
@@ -67,7 +68,9 @@ export class ServiceClient {
   }
 }
 
-/** A node whose metadata is behind may not know a queue yet. */
+/** A node whose metadata is behind may not know a queue yet, and disks get space again. */
 function isTransient(error: unknown): boolean {
-  return error instanceof LograftError && ['TIMED_OUT', 'NOT_FOUND'].includes(error.code);
+  if (error instanceof HalfMessageError && error.reason === 'full') return true;
+  const codes = ['TIMED_OUT', 'NOT_FOUND', 'STORAGE_FULL'];
+  return error instanceof LograftError && codes.includes(error.code);
 }
