@@ -12,8 +12,9 @@ import { fileURLToPath } from 'node:url';
 import type { ContainedError } from '#src/observability/contained-errors.js';
 
 export const REPORT_VARIABLE = 'TEST_CONTAINED_ERRORS';
+/** Found from the package's root, because a mutant bundles this module into another folder. */
 export const HOOK_FILE = fileURLToPath(
-  new URL('../../../test/support/contained-error-hook.cjs', import.meta.url),
+  new URL('test/support/contained-error-hook.cjs', import.meta.resolve('lograft/package.json')),
 );
 const PRELOAD = `--require ${JSON.stringify(HOOK_FILE)}`;
 
