@@ -60,7 +60,14 @@ test('compaction keeps its invariants under faults', async () => {
 });
 
 test('delivery keeps its invariants under faults', async () => {
-  await cover('delivery', 1, [...LASTING_FAULTS, 'pushed', 'pulled', 'redriven', 'half-committed', 'queue-trimmed']);
+  await cover('delivery', 1, [
+    ...LASTING_FAULTS,
+    'pushed',
+    'pulled',
+    'redriven',
+    'half-committed',
+    'queue-trimmed',
+  ]);
 });
 
 test('traces match what consumers saw under faults', async () => {
@@ -72,11 +79,21 @@ test('scheduled messages arrive once, in order and not early under faults', asyn
 });
 
 test('a queue lock has one holder under faults', async () => {
-  await cover('locks', 1, [...LASTING_FAULTS, 'lock-renewed', 'lock-refused', 'aimed-at-group-state']);
+  await cover('locks', 1, [
+    ...LASTING_FAULTS,
+    'lock-renewed',
+    'lock-refused',
+    'aimed-at-group-state',
+  ]);
 });
 
 test('atomic commits are all or nothing, and exactly once, under faults', async () => {
-  await cover('atomic', 1, [...LASTING_FAULTS, 'atomic-committed', 'atomic-aborted', 'atomic-duplicate']);
+  await cover('atomic', 1, [
+    ...LASTING_FAULTS,
+    'atomic-committed',
+    'atomic-aborted',
+    'atomic-duplicate',
+  ]);
 });
 
 test('an MQTT session gets each QoS 2 message once under faults and takeovers', async () => {

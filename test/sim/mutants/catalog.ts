@@ -745,7 +745,9 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'cut-link-is-not-relayed',
     killedBy: { seed: 1, profile: 'locks' },
-    patches: [{ in: 'src/replication', find: 'this.#relays.set(relay, REPLY_TICKS);', replace: '' }],
+    patches: [
+      { in: 'src/replication', find: 'this.#relays.set(relay, REPLY_TICKS);', replace: '' },
+    ],
   },
 
   ...DELIVERY_MUTANTS,
