@@ -683,6 +683,7 @@ class Broker implements RunningBroker {
       this.#logger.error({ directoryId }, 'this directory is not admitted to the cluster');
     }
     this.#metadata = new MetadataGroup({
+      reportError: this.reportError,
       config: this.#config,
       directory: this.#directory,
       self: this.#self,

@@ -16,6 +16,7 @@ import {
   type Offset,
   type TopicId,
 } from '../base/units.js';
+import type { ReportError } from '../observability/contained-errors.js';
 import type { Logger } from '../observability/logger.js';
 import { ActiveController, type ControllerResponse } from './controller/active-controller.js';
 import { Announcer, type LeaderUpdate } from './announcer.js';
@@ -73,6 +74,7 @@ export type ControlPlaneOptions = {
   readonly directory: string;
   readonly events: ControlEvents;
   readonly logger: Logger;
+  readonly reportError?: ReportError;
   /** Schedules a microtask. */
   readonly soon: (run: () => void) => void;
 };
@@ -443,6 +445,7 @@ export class ControlPlane {
       ...settings,
       newClusterId: () => clusterId ?? newUuid(),
       logger,
+      reportError: this.#options.reportError,
     });
     this.#active = { controller, epoch };
     logger.info(

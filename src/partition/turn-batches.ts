@@ -6,6 +6,8 @@ import type { PartitionKey } from '../base/partition-key.js';
 import { formatPartitionKey } from '../base/partition-key.js';
 import { HTTP_TURN_BATCH_BYTES_MAX } from '../base/limits.js';
 import type { Offset } from '../base/units.js';
+import type { ReportError } from '../observability/contained-errors.js';
+import { INTERNAL_ERROR_TEXT } from '../observability/error-boundary.js';
 import type {
   Acks,
   PartitionAccess,
@@ -29,6 +31,8 @@ export type WaitingBlocks = { readonly blocks: Uint8Array; readonly records: num
 export type TurnBatchesOptions = {
   readonly partition: (group: PartitionKey) => PartitionAccess;
   readonly checksum: Checksum;
+  /** Without it, a record that cannot be encoded ends the turn, and so the process. */
+  readonly reportError?: ReportError;
   /** Builds one batch from blocks. The result is valid until the next call. */
   readonly seal: (blocks: readonly Uint8Array[], records: number) => Uint8Array;
   /**
@@ -128,7 +132,12 @@ export class TurnBatches {
   }
 
   #send({ group, acks, parts, timeoutMs }: Gathered): void {
-    const bytes = this.#batchOf(parts);
+    let bytes: Uint8Array;
+    try {
+      bytes = this.#batchOf(parts);
+    } catch (error) {
+      return this.#isolate({ group, acks, parts, timeoutMs, bytes: 0 }, error);
+    }
     const respond = ({ error, message, baseOffset }: ProduceOutcome, kept = parts): void => {
       if (error !== null && RETRIED_BY_PART.includes(error) && kept.length > 1) {
         for (const part of kept) this.#send({ group, acks, timeoutMs, bytes: 0, parts: [part] });
@@ -149,6 +158,18 @@ export class TurnBatches {
       const kept = parts.length > 1 ? parts.map(keptPart) : parts;
       elsewhere(group, this.#batchOf(parts), options, (later) => respond(later, kept));
     });
+  }
+
+  /** A record that cannot be encoded fails alone. */
+  #isolate(gathered: Gathered, error: unknown): void {
+    const { parts } = gathered;
+    if (this.#options.reportError === undefined) throw error;
+    if (parts.length > 1) {
+      for (const part of parts) this.#send({ ...gathered, parts: [part] });
+      return;
+    }
+    this.#options.reportError('request', error);
+    parts[0]?.done('INVALID_RECORD', INTERNAL_ERROR_TEXT, -1);
   }
 
   #batchOf(parts: readonly Part[]): Uint8Array {

@@ -7,6 +7,7 @@
 import { formatPartitionKey, type PartitionKey } from '../base/partition-key.js';
 import type { MonotonicMs, TopicId } from '../base/units.js';
 import { recordChecksum } from '../native/checksum.js';
+import { INTERNAL_ERROR_TEXT } from '../observability/error-boundary.js';
 import type { PartitionError, ProduceOutcome } from '../partition/access.js';
 import { encodeBatch, type RecordInput } from '../records/batch.js';
 import type { Backend } from './backend.js';
@@ -45,7 +46,10 @@ export type OrderedWrite = {
   done(result: WriteResult, key: PartitionKey): void;
 };
 
-export type WriterBackend = Pick<Backend, 'clock' | 'leader' | 'afterMetadataChange'>;
+export type WriterBackend = Pick<
+  Backend,
+  'clock' | 'leader' | 'afterMetadataChange' | 'reportError'
+>;
 
 type Backlog = {
   readonly key: PartitionKey;
@@ -112,9 +116,14 @@ export class OrderedWriter {
     const { clock } = this.#backend;
     const { records, count } = nextBatch(backlog);
     const { deadlineMs } = backlog.writes[count - 1] as OrderedWrite;
-    const batch = encodeBatch({ records }, recordChecksum, (size) =>
-      size > this.#scratch.length ? Buffer.allocUnsafe(size) : this.#scratch.subarray(0, size),
-    );
+    let batch: Uint8Array;
+    try {
+      batch = encodeBatch({ records }, recordChecksum, (size) =>
+        size > this.#scratch.length ? Buffer.allocUnsafe(size) : this.#scratch.subarray(0, size),
+      );
+    } catch (error) {
+      return this.#isolate(backlog, count, error);
+    }
     const { length } = batch;
     const timeoutMs = Math.max(RETRY_MS, Math.ceil(deadlineMs - clock.monotonicMs()));
     const options = { acks: -1, timeoutMs, isIdempotent: true, isHeld: this.#isHeld } as const;
@@ -153,6 +162,16 @@ export class OrderedWriter {
     }
     for (const write of expired) write.done(refusal, backlog.key);
     clock.after(LOW_DISK_RETRY_MS, () => this.#resume(backlog));
+  }
+
+  /** Halves the batch until the record that cannot be encoded fails alone. */
+  #isolate(backlog: Backlog, count: number, error: unknown): void {
+    if (count > 1) backlog.countMax = count >> 1;
+    else {
+      this.#backend.reportError('request', error);
+      this.#complete(backlog, 1, { error: 'INVALID_RECORD', message: INTERNAL_ERROR_TEXT });
+    }
+    this.#resume(backlog);
   }
 
   #complete(backlog: Backlog, count: number, result: WriteResult): void {

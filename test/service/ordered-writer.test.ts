@@ -19,6 +19,7 @@ function harness() {
   const backend: WriterBackend = {
     clock: clock as unknown as TimerClock,
     afterMetadataChange: later,
+    reportError: (domain) => state.results.push(`reported ${domain}`),
     leader: () => ({
       ...absentPartition,
       produce(bytes, _start, _length, _options, done) {
@@ -36,7 +37,7 @@ function harness() {
       writer.add(
         { topicId: 't', partition: 0 },
         {
-          record: { value },
+          record: value === '!' ? { value, headers: [null as never] } : { value },
           bytes: 1,
           deadlineMs: state.nowMs + 1_000,
           done: ({ error }) => state.results.push(`${value} ${error}`),
@@ -61,6 +62,14 @@ test('nothing overtakes a batch that is retried or halved', () => {
   complete('NOT_ENOUGH_REPLICAS', 'QUEUE_FULL', null, 'QUEUE_FULL', 'QUEUE_FULL', null);
   assert.equal(state.batches, ['ab', 'abc', 'a', 'bc', 'b', 'c']);
   assert.equal(state.results, ['a null', 'b QUEUE_FULL', 'c null']);
+});
+
+test('a record that cannot be encoded fails alone', () => {
+  const { state, add, complete, run } = harness();
+  add('!a');
+  run();
+  complete(null);
+  assert.equal(state.results, ['reported request', '! INVALID_RECORD', 'a null']);
 });
 
 test('a write fails at its deadline although later ones have joined its batch', () => {

@@ -14,6 +14,7 @@ import { FileCache } from '../../log/disk/file-cache.js';
 import { logConfigOf } from '../../log/log-config.js';
 import { PartitionLog } from '../../log/partition-log.js';
 import type { Wal } from '../../log/wal/state/wal.js';
+import type { ReportError } from '../../observability/contained-errors.js';
 import type { Logger } from '../../observability/logger.js';
 import type { Repairs } from '../../observability/repairs.js';
 import { Replica, type PeerTransport } from '../../replication/replica.js';
@@ -42,6 +43,7 @@ export type MetadataGroupOptions = {
   readonly transport: PeerTransport & ControlTransport;
   readonly random: Prng;
   readonly logger: Logger;
+  readonly reportError: ReportError;
   readonly repairs: Repairs;
   readonly events: ControlEvents;
   readonly wantTurn: () => void;
@@ -105,6 +107,7 @@ export class MetadataGroup {
       directory: folder,
       events,
       logger: options.logger,
+      reportError: options.reportError,
       soon: queueMicrotask,
     });
     this.#maybeStartOver(options);

@@ -451,6 +451,7 @@ export class ShardThread {
   #makeBatches(): TurnBatches {
     const sealer = new BatchSealer();
     return new TurnBatches({
+      reportError: this.reportError,
       partition: (group) => this.#router.access(group),
       checksum: recordChecksum,
       seal: (blocks, records) => sealer.seal(blocks, records),
@@ -594,7 +595,11 @@ export class ShardThread {
     this.#main.onCall('open-count', (_payload, respond) => respond(this.#reconciler.openCount));
     this.#main.onCall('retire', (targets, respond) => {
       this.#frontEnds.retire();
-      respond(this.#shard.retire(targets as TransferTargets));
+      try {
+        respond(this.#shard.retire(targets as TransferTargets));
+      } catch (error) {
+        throw failStop(error);
+      }
     });
     this.#main.onCall('close', (_payload, respond) => void this.#close().then(respond, failStop));
   }

@@ -9,8 +9,10 @@
 import { assert } from '../../base/assert.js';
 import type { Clock } from '../../base/clock.js';
 import { LograftError } from '../../base/errors.js';
+import { failStop } from '../../base/fail-stop.js';
 import type { VoterId } from '../../base/partition-key.js';
 import type { MonotonicMs, NodeId, Offset } from '../../base/units.js';
+import type { ReportError } from '../../observability/contained-errors.js';
 import type { Logger } from '../../observability/logger.js';
 import { type Decision, type DecisionContext, decide } from './decide.js';
 import { removeLostConsumers } from './decide-consumers.js';
@@ -52,6 +54,8 @@ export type ActiveControllerOptions = {
   /** Committed by the first leader of a cluster that has no id yet. */
   readonly newClusterId: () => string;
   readonly logger: Logger;
+  /** Without it, an exception in a decision ends the process. */
+  readonly reportError?: ReportError | undefined;
 };
 
 type PendingResponse = {
@@ -115,7 +119,22 @@ export class ActiveController {
       done({ kind: 'busy' });
       return;
     }
-    const decision = this.#decide(requestId, op);
+    let decision: Decision;
+    try {
+      decision = this.#decide(requestId, op);
+    } catch (error) {
+      // A decision changes only its draft. The caller times out, like after any lost response.
+      if (this.#options.reportError === undefined) throw error;
+      return this.#options.reportError('request', error, { operation: op.kind });
+    }
+    try {
+      this.#commit(requestId, decision, done);
+    } catch (error) {
+      throw failStop(error);
+    }
+  }
+
+  #commit(requestId: string, decision: Decision, done: (answer: ControllerResponse) => void): void {
     const endOffset = decision.image.appliedOffset;
     if (decision.values.length > 0 && !this.#append(decision.values, decision.image)) {
       done({ kind: 'busy' });

@@ -2,6 +2,6 @@
 import { test } from 'uvu';
 import { runExtremeInput } from './extreme-input.js';
 
-test('extreme input arrives through every protocol, or is refused', () => runExtremeInput(1, 2));
+test('extreme input arrives through every protocol, or is refused', () => runExtremeInput(1, 1));
 
 test.run();

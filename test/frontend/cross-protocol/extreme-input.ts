@@ -8,6 +8,7 @@ import * as assert from 'uvu/assert';
 import { Prng } from '#src/base/prng.js';
 import { swapSeparators } from '#src/service/destinations/topic-names.js';
 import { startCluster, type TestCluster } from '#src/testing/start-cluster.js';
+import { waitFor } from '../../support/wait-for.js';
 import { takeContained } from '../containment/injection.js';
 import { RawClient as MqttClient } from '../mqtt/raw-client.js';
 import { RawClient as StompClient } from '../stomp/raw-client.js';
@@ -32,9 +33,19 @@ function liveBytes(): number {
   return heapUsed + arrayBuffers;
 }
 
+/** Some clients wait for ever on a connection that the broker has closed. */
+async function answered<T>(work: Promise<T>): Promise<T> {
+  let isSettled = false;
+  const settled = Promise.allSettled([work]).then(() => {
+    isSettled = true;
+  });
+  await Promise.race([settled, waitFor('a response', () => isSettled, { timeoutMs: 40_000 })]);
+  return work;
+}
+
 async function step<T>(what: string, work: () => Promise<T>): Promise<T> {
   const before = process.cpuUsage();
-  const [outcome] = await Promise.allSettled([work()]);
+  const [outcome] = await Promise.allSettled([answered(work())]);
   const { user, system } = process.cpuUsage(before);
   assert.equal(takeContained(), [], what);
   if (outcome.status === 'rejected') throw new Error(`${what}: ${outcome.reason?.stack}`);
@@ -73,7 +84,7 @@ class Run {
     const written: Written[] = [{ body: 'plain', mustArrive: true }];
     for (const writer of Object.keys(PROTOCOLS).filter((it) => it !== 'nsq')) {
       for (let i = 0; i < countPerWriter; i++) {
-        const { entries, isReserved } = draw.headers(writer, random);
+        const { entries, isReserved } = draw.headers(writer, reader, random);
         const key = random.chance(0.3) ? draw.text(random) : 'k';
         const body = `${writer} ${i}`;
         const headers = entries as Outgoing['headers'];
@@ -159,7 +170,7 @@ export async function runExtremeInput(seed: number, scale: number): Promise<void
   try {
     const startBytes = liveBytes();
     for (let i = 0; i < scale; i++) await run.names();
-    for (const reader of Object.keys(PROTOCOLS)) await run.messages(reader, scale);
+    for (const reader of Object.keys(PROTOCOLS).reverse()) await run.messages(reader, scale);
     for (let i = 0; i < 3 * scale; i++) await run.subscription(i);
     const grownBytes = liveBytes() - startBytes;
     assert.ok(grownBytes < HEAP_GROWTH_BYTES_MAX, `the heap grew by ${grownBytes} bytes`);

@@ -54,9 +54,15 @@ function valueFor(writer: string, random: Prng): unknown {
 }
 
 /** `isReserved` headers may delay or expire the message, or be refused. */
-export function headers(writer: string, random: Prng): { entries: object; isReserved: boolean } {
+export function headers(
+  writer: string,
+  reader: string,
+  random: Prng,
+): { entries: object; isReserved: boolean } {
   const kind = random.pick(['reserved', 'reserved', 'reserved', 'odd', 'many'] as const);
-  const count = kind === 'many' ? random.pick([1_000, 4_000]) : random.int(1, 4);
+  // The time that kafkajs takes to decode a record is quadratic in its headers.
+  const many = random.pick(reader === 'kafka' ? [300] : [1_000, 4_000]);
+  const count = kind === 'many' ? many : random.int(1, 4);
   const entries = Array.from({ length: count }, (_, i) => {
     if (kind === 'many') return [`h${i}`, ''];
     const odd = random.chance(0.7) ? random.pick(ODD_NAMES) : text(random);

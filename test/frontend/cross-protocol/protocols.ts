@@ -166,6 +166,12 @@ const openwire: Open = async (cluster, nodeIndex) => {
   };
 };
 
+function escapeStomp(text: string | number): string {
+  const escapes: Record<string, string> = { '\\': '\\\\', '\r': '\\r', '\n': '\\n', ':': '\\c' };
+  assert.not(`${text}`.includes('\0'), 'STOMP has no escape for NUL');
+  return `${text}`.replace(/[\\\r\n:]/g, (character) => escapes[character] as string);
+}
+
 const stomp: Open = async (cluster, nodeIndex) => {
   const client = new StompClient(cluster.brokersOf('stomp')[nodeIndex] as string);
   await client.connect();
@@ -173,7 +179,8 @@ const stomp: Open = async (cluster, nodeIndex) => {
     write: (queue, message) => {
       const length = message.isText ? {} : { 'content-length': message.body.length };
       const headers = { destination: `/queue/${queue}`, ...headersWithKey(message), ...length };
-      return client.must('SEND', headers, message.body);
+      const escaped = Object.entries(headers).map((pair) => pair.map(escapeStomp));
+      return client.must('SEND', Object.fromEntries(escaped), message.body);
     },
     async read(queue, count) {
       await client.must('SUBSCRIBE', { id: 's', destination: `/queue/${queue}` });
