@@ -65,6 +65,8 @@ export async function makeApp(
   const originPolicyOf = originPolicies(host.config);
   let handle: HttpApp['handle'] = () => {};
   const app = Fastify({
+    // Its timer would outlive an in-process node, and fail a slow load on a busy machine for good.
+    pluginTimeout: 0,
     logger: false,
     bodyLimit: HTTP_BODY_BYTES_MAX,
     routerOptions: {
