@@ -551,6 +551,7 @@ class Broker implements RunningBroker {
       clock: this.#clock,
       certificates: () => this.#tls?.certificates.status,
       connections: () => this.#frontEnds.connections,
+      relays: () => this.#links.relayStatus(),
       incarnation: this.#incarnation,
       shards: this.#shards,
       reportError: this.reportError,
@@ -789,6 +790,7 @@ class Broker implements RunningBroker {
       counters: [this.#counters, ...this.#shards.counters],
       coordinatorFaults: this.#faults(),
       links: this.#links.status(),
+      relays: this.#links.relayStatus(),
       peerAuthFailures: this.#peerSecurity.failures.unresolved(this.#links.linked()),
       isDiskLow: this.#diskSpace.isLow(this.#config.nodeId),
     });

@@ -111,6 +111,18 @@ const REQUESTS = {
     unit: 'count',
     help: 'Failed handshakes with other nodes: method, secret, tls, identity or incomplete.',
   },
+  lograft_peers_relayed: {
+    type: 'gauge',
+    labels: [],
+    unit: 'count',
+    help: 'Nodes that this node reaches through a third node, because the direct route is cut.',
+  },
+  lograft_peer_tunnels: {
+    type: 'gauge',
+    labels: [],
+    unit: 'count',
+    help: 'Connections that this node relays between two nodes that cannot reach each other.',
+  },
   lograft_refused_total: {
     type: 'counter',
     labels: ['what'],

@@ -105,7 +105,10 @@ export type TestCluster = {
    * Throws ALREADY_RUNNING or ADDRESS_IN_USE.
    */
   start(nodeId: number | null): Promise<void>;
-  /** Disconnects a node from one other node, or from all. Clients can still reach it. */
+  /**
+   * Disconnects a node from all others, or cuts its link to one, whose traffic a third node then
+   * relays. Clients can still reach it.
+   */
   cut(nodeId: number | null, otherId?: number | null): void;
   /** Makes each sync on the node's disk take `syncMs`. */
   slowDisk(nodeId: number | null, syncMs: number): void;

@@ -95,6 +95,31 @@ test('a node without a response is unadmitted if its running peers agree on that
   assert.is(stateBy(report(false, 'starting')), 'unreachable');
 });
 
+test('a cut link is named once, with its relay if it has one', () => {
+  const linked = (id: number, ids: number[], changes: Partial<NodeStatus> = {}) => {
+    const peers = ids.map((nodeId) => ({ nodeId, directoryId: 'd', isAdmitted: true }));
+    return node(id, { peer: `host${id}:9193`, peers, ...changes });
+  };
+  const cut = {
+    kind: 'link',
+    node: null,
+    help: 'check the routes and firewalls between host2:9193 and host3:9193',
+  };
+  const relayed = [
+    linked(2, [1, 3], { relayedLinks: [{ peer: 3, via: 1 }] }),
+    linked(3, [1, 2], { relayedLinks: [{ peer: 2, via: 1 }] }),
+  ];
+  assert.equal(judge([linked(1, [2, 3]), ...relayed]).problems, [
+    {
+      ...cut,
+      what: 'the link between nodes 2 and 3 is cut: their traffic is relayed through node 1',
+    },
+  ]);
+  assert.equal(judge([linked(1, [2, 3]), linked(2, [1]), linked(3, [1])]).problems, [
+    { ...cut, what: 'the link between nodes 2 and 3 is cut: no other node relays their traffic' },
+  ]);
+});
+
 test('corruption of the only replica is reported as unrepairable', () => {
   const alone = judge([node(1, { replicas: [{ ...SOUND, logEndOffset: 9, damagedFrom: 7 }] })], {
     replicas: [1],

@@ -39,6 +39,11 @@ import {
   encodeRefusal,
 } from '#src/replication/transport/peer-frame.js';
 import { encodePreface, encodeRejection } from '#src/replication/transport/auth/auth-frames.js';
+import {
+  encodeReach,
+  encodeTunnelRequest,
+  tunnelProof,
+} from '#src/replication/transport/relay/relay-frames.js';
 import { MemoryDisk } from '#src/testing/memory-disk.js';
 import { encodeTransaction, encodeTransactionKey } from '#src/transactions/transaction-records.js';
 import { bytesOf } from '../replication/transport/wire-values.js';
@@ -278,6 +283,17 @@ pin('peer authentication', () => {
     encodePreface({ ...ends, method: 'tls', channel: 'rpc' }),
     encodePreface({ ...ends, method: 'tls', channel: 'stall' }),
     ...(['method', 'secret', 'identity'] as const).map(encodeRejection),
+  ].map(hex);
+});
+pin('relays', () => {
+  const request = { nodeId: 3, shard: -1, toShard: 2, target: 1 };
+  const ends = { clusterId: 's1', nodeId: 3, directoryId: 's2', incarnation: 's3', shard: 0 };
+  const greeting = { versions: { lowest: 3, highest: 7 }, ...ends, shards: 1 };
+  return [
+    ...[false, true].map((isReply) => encodeReach({ isReply, nodeId: 1, shard: 2 })),
+    encodeTunnelRequest(request),
+    tunnelProof(Buffer.alloc(32, 6), request, Buffer.alloc(32, 7)),
+    encodeGreeting({ ...greeting, toNode: 1, toShard: 0, via: 2 }),
   ].map(hex);
 });
 pin('the link heartbeat', () => hex(encodeHeartbeat({ groups: 2, sum: 3, isLost: true })));

@@ -97,7 +97,7 @@ test('a new coordinator finishes a decided transaction and continues an open one
   const open = await write(await connect('open'), 'killed', 'a');
   const decided = await write(await connect('decided'), 'killed', 'b');
   const coordinator = cluster.leaderOf(TRANSACTIONS_TOPIC, 0);
-  // The marker for this leader cannot arrive before the kill.
+  // The marker for this leader cannot arrive until the link is relayed, a second later.
   const leaders = PARTITIONS.map((partition) => cluster.leaderOf('killed', partition));
   cluster.cut(
     coordinator,

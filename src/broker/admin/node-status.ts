@@ -17,6 +17,7 @@ import { FAILURE_DOMAINS, type ShardCounters } from '../../observability/shard-c
 import type { ReplicaStatus } from '../../partition/access.js';
 import type { AuthFailure } from '../../replication/transport/auth/auth-failures.js';
 import type { LinkStatus } from '../../replication/transport/peer-links.js';
+import type { RelayedLink, RelayStatus } from '../../replication/transport/relay/relays.js';
 import type { BrokerConfig, NodeConfig } from '../../config/config.js';
 import type { ShardStatus } from '../runtime/thread-messages.js';
 import { formatAddress } from '../../config/addresses.js';
@@ -50,6 +51,8 @@ export type NodeStatusInput = {
   readonly isDiskLow: boolean;
   /** The main thread's links: one per node. */
   readonly links: readonly LinkStatus[];
+  /** The main thread's. Shards report their own. */
+  readonly relays: RelayStatus;
   readonly peerAuthFailures: readonly AuthFailure[];
   /** Of all threads. */
   readonly counters: readonly ShardCounters[];
@@ -131,6 +134,7 @@ export function nodeStatus(input: NodeStatusInput): string {
     uptimeMs: Math.round(process.uptime() * 1_000),
     brokers: control === null ? [] : brokersOf(control),
     peers: control === null ? [] : peersOf(input.links, control),
+    relayedLinks: relayedLinksOf(input),
     members: membersOf(config, control).map((member) => seenFrom(input.listener, member)),
     topics: topics.map((topic) => describeTopic(topic, control as ControlPlane, nodeId, statuses)),
     replicas: [...statuses.values()].map(describeReplica),
@@ -168,6 +172,12 @@ function peersOf(links: readonly LinkStatus[], { image, quorum }: ControlPlane):
     const isAdmitted = known === undefined || known.directoryId === directoryId;
     return [{ nodeId, directoryId, isAdmitted }];
   });
+}
+
+/** Each thread chooses its own routes, so a peer can appear with several relays. */
+function relayedLinksOf({ relays, shards }: NodeStatusInput): RelayedLink[] {
+  const links = [...relays.links, ...shards.flatMap((shard) => shard.relays.links)];
+  return [...new Map(links.map((link) => [`${link.peer}/${link.via}`, link])).values()];
 }
 
 /** This node, the metadata voters and all registered brokers; cluster.yml until those are known. */

@@ -13,6 +13,7 @@ import type { ShardCounters } from '../../observability/shard-counters.js';
 import type { PartitionAccess } from '../../partition/access.js';
 import type { MainLinkForwarding } from '../../partition/routing/main-link-forwarding.js';
 import type { BrokerSettings } from '../../config/settings.js';
+import type { RelayStatus } from '../../replication/transport/relay/relays.js';
 import type { ShardPool } from '../shard/shard-pool.js';
 import { TopicNames } from './topic-names.js';
 import type { StatusCall, ShardStatus } from '../runtime/thread-messages.js';
@@ -27,6 +28,7 @@ export type MetricsOptions = {
   readonly loop: LoopMeter;
   readonly certificates: () => CertificateStatus | undefined;
   readonly connections: () => Readonly<Record<string, number>>;
+  readonly relays: () => RelayStatus;
   readonly forwarding: MainLinkForwarding;
   readonly clock: TimerClock;
   readonly callDispatcher: CallDispatcher;
@@ -73,6 +75,7 @@ export class Metrics {
         counters,
         certificates: this.#options.certificates(),
         connections: connections(),
+        relays: this.#options.relays(),
         forwardedCalls: forwarding.openCalls,
         threadCalls: Math.max(...pool.links.map(({ openCalls }) => openCalls)),
         connectionsMax: settings['max.connections'],

@@ -168,6 +168,14 @@ function loopSamples(
   page.set('lograft_heap_used_bytes', { thread }, heapBytes);
 }
 
+export function relaySamples(page: MetricPage, { shards, main }: ScrapeInput): void {
+  const threads = [main, ...shards].map(({ relays }) => relays);
+  const peers = new Set(threads.flatMap(({ links }) => links.map(({ peer }) => peer)));
+  const tunnels = threads.reduce((sum, thread) => sum + thread.tunnels, 0);
+  page.set('lograft_peers_relayed', {}, peers.size);
+  page.set('lograft_peer_tunnels', {}, tunnels);
+}
+
 export function tlsSamples(page: MetricPage, { main: { certificates } }: ScrapeInput): void {
   for (const [file, ms] of Object.entries(certificates?.expiryMs ?? {})) {
     page.set('lograft_tls_certificate_expiry_timestamp_seconds', { file }, ms / 1_000);

@@ -7,6 +7,7 @@ import type { ClusterImage } from '../../control/image/image.js';
 import type { LeaderTable } from '../../control/image/leader-table.js';
 import type { CallDispatcher } from '../../delivery/dispatcher-calls.js';
 import type { ShardCounters } from '../../observability/shard-counters.js';
+import type { RelayStatus } from '../../replication/transport/relay/relays.js';
 import type { ShardStatus } from '../runtime/thread-messages.js';
 import type { TopicNames } from './topic-names.js';
 import type { CertificateStatus } from '../../security/tls/certificate-watcher.js';
@@ -31,6 +32,7 @@ export type MainThreadStatus = {
   readonly counters: ShardCounters;
   readonly certificates: CertificateStatus | undefined;
   readonly connections: Readonly<Record<string, number>>;
+  readonly relays: RelayStatus;
   readonly forwardedCalls: number;
   readonly threadCalls: number;
   /** max.connections */

@@ -9,6 +9,7 @@ import { memoryQueueSamples } from './memory-queue-samples.js';
 import {
   queueSamples,
   processSamples,
+  relaySamples,
   requestSamples,
   threadSamples,
   tlsSamples,
@@ -27,6 +28,7 @@ export async function scrape(input: ScrapeInput): Promise<string> {
   requestSamples(page, input);
   queueSamples(page, input);
   threadSamples(page, input);
+  relaySamples(page, input);
   tlsSamples(page, input);
   processSamples(page);
   partitionSamples(page, input);

@@ -21,7 +21,7 @@ import { configReader } from '../config-reader.js';
 import { type MainForwarding, startMainForwarding } from './main-forwarding.js';
 import { requestFromController } from '../metadata/controller-requests.js';
 import { serviceSettings } from '../shard/shard-backend.js';
-import { Metrics } from '../metrics/metrics.js';
+import { Metrics, type MetricsOptions } from '../metrics/metrics.js';
 import type { MetadataWaiters } from '../shard/metadata-waiters.js';
 import type { ShardPool } from '../shard/shard-pool.js';
 import type { MainBackend } from '../../service/backend.js';
@@ -50,6 +50,7 @@ export type MainBackendOptions = {
   readonly cluster: MainBackend['cluster'];
   /** Null while the node does not know its cluster. */
   readonly control: () => ControlPlane | null;
+  readonly relays: MetricsOptions['relays'];
   readonly status: (listener: string) => Promise<string>;
   readonly isDiskLow: MainBackend['isDiskLow'];
   readonly unready: () => readonly string[];
@@ -105,6 +106,7 @@ function createBackend(
     clock,
     callDispatcher: (...call) => deliveryOf(backend).call(...call),
     certificates: options.certificates,
+    relays: options.relays,
     image,
     leaders,
     leader,

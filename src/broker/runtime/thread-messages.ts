@@ -14,6 +14,7 @@ import type { ReplicaStatus } from '../../partition/access.js';
 import type { ThreadPort } from '../../partition/routing/thread-link.js';
 import type { Opening } from '../../replication/transport/auth/auth-frames.js';
 import type { PeerAddress } from '../../replication/transport/link-ports.js';
+import type { RelayStatus } from '../../replication/transport/relay/relays.js';
 import type { BrokerConfig } from '../../config/config.js';
 import type { ShardMetrics } from '../metrics/shard-metrics.js';
 import type { Listener } from '../../config/listeners.js';
@@ -89,6 +90,7 @@ export type ShardStatus = {
   readonly metrics: ShardMetrics | null;
   readonly partitions: readonly ReplicaStatus[];
   readonly strays: readonly string[];
+  readonly relays: RelayStatus;
   /** The most recent repairs. */
   readonly repairs: readonly RecordedRepair[];
   readonly counters: Readonly<Record<string, number | boolean>>;

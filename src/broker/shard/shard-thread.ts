@@ -645,7 +645,8 @@ export class ShardThread {
             groupsMax: this.#init.config.cluster.settings['metrics.groups.max'],
           })
         : null;
-    return { partitions, strays, repairs: this.#shard.repairs.newest, counters, metrics };
+    const relays = this.#links.relayStatus();
+    return { partitions, strays, relays, repairs: this.#shard.repairs.newest, counters, metrics };
   }
 
   /**

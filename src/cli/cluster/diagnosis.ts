@@ -2,13 +2,14 @@
 import type { NodeId } from '../../base/units.js';
 import type { CoordinatorFault } from '../../broker/admin/node-status.js';
 import type { ClusterStatus, NodeState, Observed } from './cluster-status.js';
-import type { RepairStatus, ReplicaStatus, TopicStatus } from './node-status.js';
+import type { NodeStatus, RepairStatus, ReplicaStatus, TopicStatus } from './node-status.js';
 
 export type ProblemKind =
   | 'node'
   | 'access'
   | 'peer-authentication'
   | 'contained-error'
+  | 'link'
   | 'disk-full'
   | 'replica-failed'
   | 'damaged'
@@ -47,6 +48,7 @@ export function diagnose(
 ): Diagnosis {
   const problems = [
     ...observed.flatMap((one) => nodeProblems(dataDir, one, status.topics)),
+    ...linkProblems(observed),
     ...status.topics.flatMap(topicProblems),
     ...(status.strays ?? []).map((name) => strayProblem(dataDir ?? REMOTE_DIR, name)),
   ];
@@ -145,6 +147,36 @@ function coordinatorProblem(dataDir: string, node: NodeId, fault: CoordinatorFau
     'its other replicas are tried in turn; if it persists: ' +
     `lograft log verify ${dataDir}/node-${node}/${name}`;
   return { kind: 'coordinator', node, what: `the ${what} of ${name} cannot load: ${reason}`, help };
+}
+
+/** One problem per pair of running nodes without a direct link. */
+function linkProblems(observed: readonly Observed[]): Problem[] {
+  const running = observed.flatMap(({ summary, response }) =>
+    summary.state === 'running' && response !== null ? [response] : [],
+  );
+  return running.flatMap((a, i) => running.slice(i + 1).flatMap((b) => linkProblem(a, b)));
+}
+
+function linkProblem(a: NodeStatus, b: NodeStatus): Problem[] {
+  const relays = [...new Set([...relaysTo(a, b), ...relaysTo(b, a)])].sort((x, y) => x - y);
+  if (relays.length === 0 && !(lacksLinkTo(a, b) && lacksLinkTo(b, a))) return [];
+  const effect =
+    relays.length === 0
+      ? 'no other node relays their traffic'
+      : `their traffic is relayed through node ${relays.join(', ')}`;
+  const what = `the link between nodes ${a.nodeId} and ${b.nodeId} is cut: ${effect}`;
+  const help = `check the routes and firewalls between ${a.peer} and ${b.peer}`;
+  return [{ kind: 'link', node: null, what, help }];
+}
+
+function relaysTo({ relayedLinks = [] }: NodeStatus, to: NodeStatus): NodeId[] {
+  return relayedLinks.filter(({ peer }) => peer === to.nodeId).map(({ via }) => via);
+}
+
+/** False if the cause is authentication, which is a problem of its own. */
+function lacksLinkTo({ peers, peerAuthFailures = [] }: NodeStatus, to: NodeStatus): boolean {
+  if (peers === undefined || peerAuthFailures.some(({ peer }) => peer === to.nodeId)) return false;
+  return !peers.some(({ nodeId }) => nodeId === to.nodeId);
 }
 
 function hasPeers({ topic, partition }: ReplicaStatus, topics: readonly TopicStatus[]): boolean {

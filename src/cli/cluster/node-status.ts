@@ -57,6 +57,8 @@ export type NodeStatus = {
   /** Missing in older versions. */
   readonly members?: readonly NodeAddresses[];
   readonly peers?: readonly LinkedPeer[];
+  /** The peers that this node reaches through the node `via`. Missing in older versions. */
+  readonly relayedLinks?: readonly { readonly peer: NodeId; readonly via: NodeId }[];
   readonly topics: readonly TopicStatus[];
   /** Replicas of this node. */
   readonly replicas?: readonly ReplicaStatus[];

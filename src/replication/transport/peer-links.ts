@@ -37,7 +37,7 @@ import { type DialAddress, type LinkState, linkKey, PeerLink } from './peer-link
 import { readTurn, type TurnFrame } from './peer-turn.js';
 import { commonVersion } from './peer-version.js';
 import type { PeerTransport } from '../replica-ports.js';
-import { Relays } from './relay/relays.js';
+import { Relays, type RelayStatus } from './relay/relays.js';
 import { RpcChannels } from './rpc-channels.js';
 import type { RpcSession } from './rpc-session.js';
 import { StallChannels } from './stall-channels.js';
@@ -54,9 +54,6 @@ export type LinkStatus = {
   /** The negotiated protocol version. Valid while the link is up. */
   readonly version: number;
 };
-
-/** A peer that is reached through the node `via`. */
-export type RelayedLink = { readonly peer: NodeId; readonly via: NodeId };
 
 export class PeerLinks implements PeerTransport {
   readonly #options: PeerLinksOptions;
@@ -243,16 +240,8 @@ export class PeerLinks implements PeerTransport {
     });
   }
 
-  /** One entry per relayed link. */
-  relayed(): RelayedLink[] {
-    return [...this.#links.values()].flatMap(({ state, nodeId: peer, via }) =>
-      state === 'up' && via !== null ? [{ peer, via }] : [],
-    );
-  }
-
-  /** The connections that this thread relays for other nodes. */
-  get tunnelCount(): number {
-    return this.#relays.tunnelCount;
+  relayStatus(): RelayStatus {
+    return this.#relays.status();
   }
 
   /**

@@ -120,6 +120,7 @@ const amqp: Open = async (cluster, nodeIndex) => {
 
 const nsq: Open = async (cluster, nodeIndex) => {
   const client = new NsqClient(cluster.brokersOf('nsq')[nodeIndex]);
+  client.isKeptAlive = true;
   return {
     write: async (queue, { body }) => assert.is(await client.call(`PUB ${queue}`, body), 'OK'),
     async read(queue, count) {

@@ -2,6 +2,8 @@
 import { connect, type Socket } from 'node:net';
 import { until } from '../../service/delivery/service-cluster.js';
 
+const HEARTBEAT = '_heartbeat_';
+
 export function sized(body: string | Buffer): Buffer {
   const bytes = Buffer.concat([Buffer.alloc(4), Buffer.from(body)]);
   bytes.writeInt32BE(bytes.length - 4);
@@ -10,6 +12,8 @@ export function sized(body: string | Buffer): Buffer {
 
 export class RawClient {
   readonly socket: Socket;
+  /** Replies to heartbeats instead of returning them. */
+  isKeptAlive = false;
   #input = Buffer.alloc(0);
 
   constructor(address: string | undefined) {
@@ -17,6 +21,7 @@ export class RawClient {
     this.socket.on('error', () => this.socket.destroy());
     this.socket.on('data', (chunk) => {
       this.#input = Buffer.concat([this.#input, chunk]);
+      if (this.isKeptAlive && chunk.includes(HEARTBEAT)) this.send('NOP');
     });
     this.socket.write('  V2');
   }
@@ -37,7 +42,7 @@ export class RawClient {
     await until('a frame', () => this.#input.length >= end());
     const data = this.#input.toString('latin1', 8, end());
     this.#input = this.#input.subarray(end());
-    return data;
+    return this.isKeptAlive && data === HEARTBEAT ? this.frame() : data;
   }
 
   async message() {

@@ -19,6 +19,14 @@ import { readTurn } from '#src/replication/transport/peer-turn.js';
 import { appendFault } from '#src/replication/append-check.js';
 import { PEER_VERSIONS } from '#src/replication/transport/peer-version.js';
 import { payloadBytes } from '#src/replication/transport/raft-wire.js';
+import {
+  decodeReach,
+  decodeStep,
+  decodeTunnelRequest,
+  encodeReach,
+  encodeTunnelRequest,
+  PROOF_BYTES,
+} from '#src/replication/transport/relay/relay-frames.js';
 import fc from 'fast-check';
 import { Packr } from 'msgpackr';
 import * as assert from 'uvu/assert';
@@ -37,6 +45,8 @@ const never = (): boolean => false;
 const PEER = { ...GREETING, nodeId: FROM.nodeId, directoryId: FROM.directoryId };
 const SELF = { ...GREETING, nodeId: TO.nodeId, directoryId: TO.directoryId };
 
+const shards = fc.integer({ min: -1, max: 2 ** 31 - 1 });
+
 const items = fc.array(
   fc.oneof(
     raftMessages.map((message) => ['topic', 3, valuesOf(message)]),
@@ -54,6 +64,9 @@ function receive(frame: Buffer): void {
   guarded(frame.length, never, () => {
     acceptHello(frame, 0, frame.length);
     decodeHeartbeat(frame, 0, frame.length);
+    decodeReach(frame);
+    decodeTunnelRequest(frame);
+    decodeStep(frame, PROOF_BYTES);
     const decoded = decodeFrame(frame, 0, frame.length);
     toHello(decoded?.value);
     toRefusal(decoded?.value);
@@ -112,6 +125,23 @@ export const PEER_TARGETS = [
       assert.is(decodeFrame(frame, 0, frame.length - 1)?.kind, undefined);
       receive(damaged(frame, edit));
     }),
+  ),
+  target('peer-relays', () =>
+    fc.property(
+      fc.nat(),
+      fc.nat(),
+      shards,
+      fc.boolean(),
+      edits,
+      (nodeId, other, shard, isReply, edit) => {
+        const request = { nodeId, shard, toShard: shard, target: other };
+        const tunnel = encodeTunnelRequest(request).subarray(4);
+        const reach = encodeReach({ isReply, nodeId, shard }).subarray(4);
+        assert.equal(decodeTunnelRequest(tunnel), request);
+        assert.equal(decodeReach(reach), { isReply, nodeId, shard });
+        for (const frame of [tunnel, reach]) receive(damaged(frame, edit));
+      },
+    ),
   ),
   target('peer-garbage', () =>
     fc.property(garbage, fc.integer({ min: 1, max: 5 }), (bytes, kind) => {

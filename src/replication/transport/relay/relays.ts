@@ -26,6 +26,16 @@ export type RelaysOptions = Pick<
   readonly reroute: (link: PeerLink, reason: string, direct?: DialAddress) => void;
 };
 
+/** A peer that is reached through the node `via`. */
+export type RelayedLink = { readonly peer: NodeId; readonly via: NodeId };
+
+export type RelayStatus = {
+  /** One entry per relayed link of this thread. */
+  readonly links: readonly RelayedLink[];
+  /** The connections that this thread relays for other nodes. */
+  readonly tunnels: number;
+};
+
 /** A direct link, and the address of its peer. */
 type DirectRoute = { readonly link: PeerLink; readonly address: DialAddress };
 
@@ -55,9 +65,11 @@ export class Relays {
     });
   }
 
-  /** The tunnels that this thread carries for other nodes. */
-  get tunnelCount(): number {
-    return this.#server.tunnelCount;
+  status(): RelayStatus {
+    const links = [...this.#options.links.values()].flatMap(({ state, nodeId: peer, via }) =>
+      state === 'up' && via !== null ? [{ peer, via }] : [],
+    );
+    return { links, tunnels: this.#server.tunnelCount };
   }
 
   /** Whether `onOpened` and `onFrame` of this connection belong here. */
