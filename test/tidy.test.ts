@@ -200,6 +200,8 @@ test('every suite is run', () => {
   none(
     sources
       .filter((file) => /\.(test|integration|conformance)\.ts$/.test(file.path))
+      // Such a file imports another test file, which is checked itself.
+      .filter((file) => !/\bawait runOnProcesses\(/.test(file.code))
       .flatMap((file) => {
         const suites = [...file.code.matchAll(/\bconst (\w+) = suite\b/g)].map((found) => found[1]);
         const usesDefault = /\bimport \{[^}]*\btest\b[^}]*\} from/.test(file.code);

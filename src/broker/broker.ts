@@ -257,14 +257,7 @@ class Broker implements RunningBroker {
     serveMainDirectory(backend, this.#shards.links, this.#frontEnds);
     this.#diskSpace = this.#makeDiskSpace();
     this.#steady = new StableNodes(clock);
-    this.#balancer = new LeaderBalancer({
-      self: nodeId,
-      clock,
-      settings: cluster.settings,
-      steady: this.#steady,
-      hasFreeSpace: (id) => !this.#diskSpace.isLow(id),
-      transfer: (transfer) => this.#notifyShards('transfer', transfer),
-    });
+    this.#balancer = this.#makeBalancer();
     this.#shutdown = new ControlledShutdown({
       self: nodeId,
       clock,
@@ -296,6 +289,17 @@ class Broker implements RunningBroker {
     this.#logger.info({ directoryId: this.#meta.directoryId, kafkaPort, peerPort }, 'listening');
     const advice = this.#parts.machine.mountWarningFor(this.#config.nodeDir);
     if (advice !== null) this.#logger.warn({ directory: this.#config.nodeDir }, advice);
+  }
+
+  #makeBalancer(): LeaderBalancer {
+    return new LeaderBalancer({
+      self: this.#config.nodeId,
+      clock: this.#clock,
+      settings: this.#config.cluster.settings,
+      steady: this.#steady,
+      hasFreeSpace: (id) => !this.#diskSpace.isLow(id),
+      transfer: (transfer) => this.#notifyShards('transfer', transfer),
+    });
   }
 
   #makeBootstrap(): Bootstrap {

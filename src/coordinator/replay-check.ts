@@ -82,14 +82,13 @@ export class ReplayCheck<Change> {
         live: excerpt(ours),
         log: excerpt(theirs),
       };
-      throw new InvariantError(
-        `a replay up to offset ${endOffset} differs from the live state (S1) ${JSON.stringify(values)}`,
-      );
+      const problem = `a replay up to offset ${endOffset} differs from the live state (S1)`;
+      throw new InvariantError(`${problem} ${JSON.stringify(values)}`);
     }
   }
 }
 
-/** A trimmed or unreadable log ends the check without a verdict: the scrubber reports corruption. */
+/** A trimmed or unreadable log ends the check without a verdict. Scrubbing reports corruption. */
 function replaySome({ loader, endOffset }: Run<unknown>): 'more' | 'done' | 'abandoned' {
   if (loader.isBehindLogStart) return 'abandoned';
   try {

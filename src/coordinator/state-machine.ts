@@ -53,7 +53,7 @@ type CommonStateMachine<Change> = {
   /** Approximate size of the state. The runtime compares it with the log to schedule snapshots. */
   readonly liveRecords: number;
   readonly liveBytes: number;
-  /** Memory holds changes that have not been passed to `write`, or whose write is to be repeated. */
+  /** Memory holds changes that have not been passed to `write`, or whose write was refused. */
   readonly hasUnwrittenChanges?: boolean;
   /**
    * How many records contradicted earlier ones during the load. Version 0.2.0 wrote such records

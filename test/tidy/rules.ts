@@ -198,8 +198,11 @@ export const BANS: readonly Ban[] = [
 ];
 
 /** Modules that may open files. All others use the `Disk` interface, which can be simulated. */
-export const MAY_IMPORT_FS =
-  /^src\/((cli|broker|config|native|observability|security\/tls)\/|log\/disk\/(node-)?disk\.ts$)/;
+export const MAY_IMPORT_FS = new RegExp(
+  '^src/((cli|broker|config|native|observability|security/tls)/|log/disk/(node-)?disk\\.ts$|' +
+    // These only close the descriptors of accepted sockets.
+    'testing/(client-port|local-shards)\\.ts$)',
+);
 
 export const COLUMNS_MAX = 100;
 

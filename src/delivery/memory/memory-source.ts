@@ -1,4 +1,4 @@
-/** Serves a dispatcher's source calls from a log in memory. Polls and costly filters take longer. */
+/** Serves a dispatcher's source calls from a log in memory. Polls and costly filters may wait. */
 import { TURN_STEPS } from '../../base/work-budget.js';
 import { NOT_CANCELLABLE } from '../dispatcher/subscription-dispatcher.js';
 import type { SubscriptionHost } from '../dispatcher/subscription-host.js';

@@ -215,7 +215,7 @@ test('under random calls, only the last connection writes and a reload changes n
   assert.is(host.machine.liveBytes, 0);
 });
 
-test('a log in which version 0.2.0 has repeated a request loads with the state that it served', () => {
+test('a log in which version 0.2.0 repeated a request loads with the state that it served', () => {
   const scripts: Record<string, (h: Harness, sessionEpoch: number) => SessionCall> = {
     disconnect: (_, sessionEpoch) => ({ ...disconnect(true), clientId: 'c', sessionEpoch }),
     'final disconnect': (_, sessionEpoch) => ({

@@ -19,7 +19,7 @@ const NO_CONTROLLER: WriteResult = {
 /** What a message in flight costs for each of its queues. */
 const TARGET_BYTES = 64;
 
-/** A connection that has had a message with more routing work than this takes turns from then on. */
+/** After a message with more routing work than this, its connection takes turns with others. */
 const COSTLY_STEPS = 20_000;
 
 const costlyConnections = new WeakSet<Channel['connection']>();

@@ -167,11 +167,11 @@ test('an idle instance expires and leaves its group', async () => {
   await idle.subscribe(['t']);
   await waitFor('an assignment', () => idle.assignments.length === 1);
   world.nowMs = 999;
-  consumers.expire();
+  await consumers.expire();
   assert.is(consumers.size, 2);
   await used.enqueue(async () => {});
   world.nowMs = 1_000;
-  consumers.expire();
+  await consumers.expire();
   assert.is(consumers.find(world.context, 'g', 'used'), used);
   assert.is(
     (await refusal(() => consumers.find(world.context, 'g', 'idle'))).code,
@@ -181,7 +181,7 @@ test('an idle instance expires and leaves its group', async () => {
   // One that is being waited for is in use however long that takes.
   const waiting = used.enqueue(() => new Promise((resolve) => setTimeout(resolve, 50)));
   world.nowMs = 9_000;
-  consumers.expire();
+  await consumers.expire();
   assert.is(consumers.size, 1);
   await waiting;
 });
