@@ -77,6 +77,8 @@ export async function runScenarios(
   const jvm = await clientArguments(version, sources, targets[0]?.nameServers[0] as string, {
     ...properties,
     run: runOf(version),
+    // Scenarios share connections, so one slow route lookup would fail the requests of the others.
+    'com.rocketmq.remoting.client.closeSocketIfTimeout': 'false',
   });
   const args = targets
     .filter(({ scenarios }) => scenarios.length > 0)
