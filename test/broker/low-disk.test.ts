@@ -159,6 +159,25 @@ test('a retained message is refused, and a will waits for space', async () => {
   await watcher.endAsync();
 });
 
+test('an open transaction commits its records and offsets', async () => {
+  await createTopic();
+  const kafka = kafkaOf(cluster);
+  const producer = kafka.producer({ transactionalId: 'writer', idempotent: true });
+  await producer.connect();
+  const transaction = await producer.transaction();
+  await transaction.send({ topic: 't', messages: [{ value: 'accepted' }] });
+  await setFree(FREE_BYTES_MIN / 2);
+  const topics = [{ topic: 't', partitions: [{ partition: 0, offset: '1' }] }];
+  await transaction.sendOffsets({ consumerGroupId: 'earlier', topics });
+  await transaction.commit();
+  const { consumer, values } = await readTopic(kafka, 't', 'g');
+  await waitFor('the committed record', () => values.includes('accepted'));
+  const admin = kafka.admin();
+  const [stored] = await admin.fetchOffsets({ groupId: 'earlier', topics: ['t'] });
+  assert.is(stored?.partitions[0]?.offset, '1');
+  await Promise.all([producer, consumer, admin].map((client) => client.disconnect()));
+});
+
 test('a low follower takes no records, follows the log start, and catches up', async () => {
   await createTopic();
   await write(9);
