@@ -1,6 +1,6 @@
 /** Finds and creates the topics and partitions that RocketMQ's requests name. */
 import { LograftError } from '../../base/errors.js';
-import type { PartitionKey } from '../../base/partition-key.js';
+import { isInternalTopic, type PartitionKey } from '../../base/partition-key.js';
 import { printable } from '../../base/printable.js';
 import type { TopicImage } from '../../control/image/image.js';
 import { partitionNumber } from '../../control/image/partition-numbers.js';
@@ -25,7 +25,7 @@ export type Queue = PartitionKey & {
 /** Throws RemotingError. */
 export function mustTopicName(name: string): string {
   const topic = topicNameOf(name);
-  if (topic !== null) return topic;
+  if (topic !== null && !isInternalTopic(topic)) return topic;
   const reason = 'is reserved, or has characters other than letters, digits and %|-_';
   throw new RemotingError('TOPIC_NOT_EXIST', `the topic name ${quoted(name)} ${reason}`);
 }
