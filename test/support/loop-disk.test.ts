@@ -54,6 +54,19 @@ diskTest('a disk that did not lose power has lost nothing', async () => {
   disk.close();
 });
 
+diskTest('a disk returns although another mount namespace has a copy of its mount', async () => {
+  const disk = LoopDisk.attach(join(folder, `disk-${count++}`), DISK_BYTES);
+  const holder = spawn('unshare', ['--mount', 'sh', '-c', 'echo ready; exec cat']);
+  try {
+    await holder.stdout.iterator({ destroyOnReturn: false }).next();
+    LoopDisk.powerCut([disk]);
+    assert.is((await disk.remount()).canaryBytes, 65_536);
+  } finally {
+    holder.kill('SIGKILL');
+    disk.close();
+  }
+});
+
 for (const signal of ['SIGINT', 'SIGKILL'] as const) {
   diskTest(`nothing is left after ${signal}`, async () => {
     const path = join(folder, `disk-${count++}`);

@@ -17,6 +17,7 @@ import {
   readdirSync,
   renameSync,
   rmSync,
+  rmdirSync,
   statSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -115,6 +116,10 @@ export class LoopDisk {
       throw new Error(`${(error as Error).message}: ${said}`, { cause: error });
     }
     this.#isMounted = false;
+    // A mount namespace that any process has created meanwhile holds a copy of the mount. The next
+    // mount would then reuse the dead file system. Removing the mount point detaches all copies.
+    rmdirSync(this.path);
+    mkdirSync(this.path);
   }
 
   mount(): void {
