@@ -1,8 +1,9 @@
 /**
  * Rounds of faults under load, then the judgement. Writers and followers run from the first round
  * to the last and never wait for a round; each round hits nodes as the plan says, brings them back,
- * and demands acks in every partition during its last seconds. At the end everything is read back
- * through Kafka, the cluster is stopped, and the files of all nodes are compared.
+ * and demands acks in every partition during its last seconds, and progress of every workload. At
+ * the end the nodes' health is checked, everything is read back through Kafka, the cluster is
+ * stopped, and the files of all nodes are compared.
  */
 import { Prng } from '#src/base/prng.js';
 import { QUEUE_PROTOCOLS } from '#src/config/protocols.js';
@@ -13,10 +14,13 @@ import { KafkaClient } from '../support/kafka-client.js';
 import { sleep, waitFor } from '../support/wait-for.js';
 import { AckGaps, type Percentiles, type Silence } from './ack-gaps.js';
 import { type ClientName, makeClients } from './clients/clients.js';
-import type { Fault, FaultKind } from './faults/fault.js';
+import type { DuringFault, Fault, FaultKind } from './faults/fault.js';
 import { planFaults } from './faults/registry.js';
+import { healthProblems } from './health.js';
 import { History } from './history/history.js';
-import type { Violation } from './history/violation.js';
+import { Progress } from './history/progress.js';
+import type { Violation, ViolationId } from './history/violation.js';
+import { Liveness } from './liveness.js';
 import { type PartitionName, keyOf, readAll } from './reader.js';
 import { compareReplicas } from './replicas.js';
 import { keepRefreshing } from './watchers/keep-refreshing.js';
@@ -80,6 +84,8 @@ const METADATA_EVERY_MS = 100;
 /** "In sync" is known to be true only so long after the last record. */
 const REPLICA_LAG_MS = 2_000;
 
+const SERVED_PROTOCOLS = new Set(['nsq', 'amqp', 'rocketmq', 'openwire', 'stomp', 'mqtt']);
+
 /** Broker settings that a cluster under test must have. */
 const CHAOS_SETTINGS: readonly string[] = [
   `replica.lag.time.max.ms=${REPLICA_LAG_MS}`,
@@ -95,10 +101,10 @@ export async function startChaosCluster(
   const launch = await ClusterLaunch.make();
   try {
     for (const kind of kinds) await kind.prepareCluster?.(launch);
-    // The previous release lacks ACLs, NSQ and AMQP. Only super users work without a quorum.
+    // The previous release lacks ACLs and these protocols. Only super users work without a quorum.
     if (launch.nodeIds.every((id) => launch.node(id).main === null)) {
       launch.authorization = { enabled: true, superUsers: ['User:ANONYMOUS'], allowIfNoAcl: false };
-      launch.protocols = QUEUE_PROTOCOLS.filter(({ name }) => name === 'nsq' || name === 'amqp');
+      launch.protocols = QUEUE_PROTOCOLS.filter(({ name }) => SERVED_PROTOCOLS.has(name));
     }
     const wanted = kinds.flatMap((kind) => kind.settings ?? []);
     const all = [...CHAOS_SETTINGS, ...wanted, ...settings];
@@ -126,6 +132,7 @@ class ChaosRun {
   readonly #options: ChaosOptions;
   readonly #history: History;
   readonly #workloads: Workloads;
+  readonly #liveness: Liveness;
   readonly #gaps = new AckGaps();
   readonly #client: KafkaClient;
   readonly #names: readonly PartitionName[];
@@ -145,8 +152,14 @@ class ChaosRun {
     const { faults, topics, partitions, workloads = [], queueClients, seed, log } = options;
     this.#history = new History(faults.some(({ mayServeDamage }) => mayServeDamage === true));
     const { toleratesDamage } = this.#history;
+    const progress = new Progress();
+    this.#liveness = new Liveness(progress, (id, text) => {
+      this.#fail(`${id} ${text}`);
+      this.#logClientErrors();
+    });
     this.#workloads = new Workloads(workloads, seed, {
       cluster,
+      progress,
       toleratesDamage,
       queueClients,
       log,
@@ -182,6 +195,9 @@ class ChaosRun {
     try {
       // Trouble of a worker must end the run at once, not at its end.
       await Promise.race([this.#runRounds(), Promise.all(work)]);
+    } catch (error) {
+      this.#logClientErrors();
+      throw error;
     } finally {
       this.#isStopping = true;
       this.#stoppedAtMs = performance.now();
@@ -200,8 +216,10 @@ class ChaosRun {
     const { rounds, faults, seed } = this.#options;
     await this.#waitForAcks();
     this.#options.log('every partition takes records');
+    await this.#liveness.waitForStart();
+    this.#options.log('every workload runs');
     const plan = planFaults(new Prng(seed), rounds, faults, this.#cluster.nodeIds);
-    for (const [index, fault] of plan.entries()) await this.#round(index + 1, fault);
+    for (const [index, fault] of plan.entries()) await this.#round(index + 1, plan.length, fault);
   }
 
   #makeWriters(): Writer[] {
@@ -221,10 +239,10 @@ class ChaosRun {
     );
   }
 
-  async #round(round: number, fault: Fault): Promise<void> {
-    const { log, rounds } = this.#options;
+  async #round(round: number, rounds: number, fault: Fault): Promise<void> {
+    const { log } = this.#options;
     const { detail = '', holdMs, kind, nodes } = fault;
-    for (const workload of this.#workloads.workers) await workload.beforeFault?.(fault);
+    await Promise.all(this.#workloads.workers.map((workload) => workload.beforeFault?.(fault)));
     const acked = this.#history.ackedRecords;
     const epochs = this.#epochs();
     const led = this.#names.filter(({ topic, partition }) => {
@@ -236,6 +254,7 @@ class ChaosRun {
       if (!fault.isMajorityLost) this.#gaps.broke(led.map(keyOf), kind, performance.now());
     });
     for (const workload of this.#workloads.workers) workload.afterFault?.();
+    const resuming = this.#expectProgress('L1', `round ${round}: after ${kind}`);
     const silent = await this.#settle();
     if (silent.length > 0) {
       this.#fail(`round ${round}: no ack in the last ${LIVE_MS} ms in ${silent.join(', ')}`);
@@ -246,7 +265,44 @@ class ChaosRun {
     const what = `${kind} ${nodes.join('+')}${detail} for ${holdMs} ms`;
     const where = `in ${silence.partition} from ${silence.fromMs} ms on`;
     const how = `at most ${silence.ms} ms without (${where}), ${elections} elections`;
+    await resuming;
     log(`round ${round}/${rounds}: ${what}: ${count} records acknowledged, ${how}`);
+    if (this.#kindOf(fault).checksHealth === true) await this.#checkHealth();
+  }
+
+  #kindOf(fault: Fault): FaultKind {
+    const kinds = this.#options.faults.flatMap((kind) => [kind, kind.followUp ?? kind]);
+    return kinds.find(({ kind }) => kind === fault.kind) as FaultKind;
+  }
+
+  /** Call it right before the fault. */
+  #checksDuring(round: number, { kind, holdMs }: Fault): DuringFault {
+    const when = `round ${round}: during ${kind}`;
+    const hitMs = Date.now();
+    return {
+      expectProgress: async () => {
+        await Promise.all([this.#expectProgress('L2', when), sleep(holdMs)]);
+      },
+      expectDrain: () => {
+        for (const workload of this.#workloads.workers) workload.onLowDisk?.();
+        return this.#liveness.expectDrain(when, hitMs, holdMs);
+      },
+    };
+  }
+
+  async #expectProgress(id: ViolationId, when: string): Promise<void> {
+    const waits = await this.#liveness.expectProgress(id, when);
+    if (waits !== '') this.#options.log(`${when}: waited ${waits}`);
+  }
+
+  #logClientErrors(): void {
+    this.#options.log(["the clients' last errors:", ...this.#workloads.lastErrors()].join('\n  '));
+  }
+
+  async #checkHealth(): Promise<void> {
+    for (const problem of await healthProblems(this.#cluster)) {
+      if (!this.#failures.includes(problem)) this.#fail(problem);
+    }
   }
 
   /** Waits for the end of the round; returns the partitions in which nothing is acknowledged. */
@@ -298,9 +354,9 @@ class ChaosRun {
 
   /** A fault that nobody else saw happen has not happened. */
   async #applyProven(round: number, fault: Fault, onHit: () => void): Promise<void> {
-    const kind = this.#options.faults.find((known) => known.kind === fault.kind) as FaultKind;
+    const kind = this.#kindOf(fault);
     const before = await kind.proofs(this.#cluster);
-    await kind.apply(this.#cluster, fault, onHit);
+    await kind.apply(this.#cluster, fault, onHit, this.#checksDuring(round, fault));
     const grown = (await kind.proofs(this.#cluster)) - before;
     this.#counts[kind.kind] = (this.#counts[kind.kind] ?? 0) + 1;
     this.#proofs[kind.kind] = (this.#proofs[kind.kind] ?? 0) + grown;
@@ -344,6 +400,7 @@ class ChaosRun {
     for (const name of this.#names) {
       readable.set(keyOf(name), await readAll(this.#client, name, this.#history));
     }
+    await this.#checkHealth();
     await this.#cluster.down();
     noteLeadersOfLogs(this.#cluster, this.#history);
     for (const failure of unseen(this.#history)) this.#fail(failure);

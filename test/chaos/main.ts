@@ -40,8 +40,8 @@ const values: Options = optionsOf(
     .option('--clients <list>', `of ${CLIENT_NAMES.join(',')}`, parseClients, ['own'])
     .option(
       '--workloads <list>',
-      `of ${WORKLOAD_NAMES.join(',')}; they run beside the plain writers`,
-      namesOf('--workloads', WORKLOAD_NAMES),
+      `of ${WORKLOAD_NAMES.join(',')}, or all; they run beside the plain writers`,
+      (text) => (text === ALL ? WORKLOAD_NAMES : namesOf('--workloads', WORKLOAD_NAMES)(text)),
       [],
     )
     .option(

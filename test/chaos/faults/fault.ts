@@ -19,6 +19,14 @@ export type Fault = {
   readonly detail?: string;
 };
 
+/** Checks that a kind can run while its fault lasts. Each takes at least the fault's `holdMs`. */
+export type DuringFault = {
+  /** Every workload makes progress through every node. */
+  expectProgress(): Promise<void>;
+  /** Consumers connect and drain their backlogs, and no publish is confirmed. */
+  expectDrain(): Promise<void>;
+};
+
 export type FaultKind<F extends Fault = Fault> = {
   readonly kind: string;
   /** Why it can not run on this machine, or null; printed, and an error under CI. */
@@ -31,13 +39,17 @@ export type FaultKind<F extends Fault = Fault> = {
   readonly settings?: readonly string[];
   /** Nodes may serve damaged bytes for a while; a client must be able to tell, and ask again. */
   readonly mayServeDamage?: boolean;
+  /** The nodes' health is checked after each of its rounds, and not only at the end. */
+  readonly checksHealth?: boolean;
+  /** Reveals its damage. The plan gets a last round of this kind, unless one follows anyway. */
+  readonly followUp?: FaultKind;
   /** Writes into the launch what the nodes need; called once, before the cluster starts. */
   prepareCluster?(launch: ClusterLaunch): Promise<void> | void;
   /** `k=v` that the topics of the run must have under it. */
   readonly topicConfigs?: readonly string[];
   plan(random: Prng, nodeIds: readonly number[]): F;
   /** Does it, calls `onHit` right after, holds, takes it back. */
-  apply(cluster: TestCluster, fault: F, onHit: () => void): Promise<void>;
+  apply(cluster: TestCluster, fault: F, onHit: () => void, during: DuringFault): Promise<void>;
   /** What {@link proofs} counts, for the message of a round in which it did not grow. */
   readonly proof: string;
   /** Counts since the cluster was started, from outside of this process's own intentions. */

@@ -6,6 +6,7 @@
  *     cut       one node and all others, both directions
  *     oneway    one node is mute, or deaf, toward all others or toward one
  *     partial   one pair, both directions; the third sees both
+ *     cutlink   the same, and it lasts until every workload has made progress through every node
  */
 import type { Prng } from '#src/base/prng.js';
 import type { TestCluster } from '../../support/cluster.js';
@@ -16,10 +17,13 @@ import {
   networkOf,
 } from '../../support/node-network.js';
 import { sleep } from '../../support/wait-for.js';
-import { type Fault, type FaultKind, pickNodes } from './fault.js';
+import { type DuringFault, type Fault, type FaultKind, pickNodes } from './fault.js';
 
 /** The longest is longer than any time-out between nodes: links are given up and dialed again. */
 const HOLD_MS = { short: 500, least: 1_500, most: 7_000, long: 12_000 } as const;
+
+/** Longer than `broker.session.timeout.ms`, so a node that the cut gets fenced is fenced by then. */
+const GRACE_MS = 5_000;
 
 type NetworkFault = Fault & { readonly directions: readonly Direction[] };
 
@@ -28,6 +32,7 @@ type Cut = Pick<NetworkFault, 'nodes' | 'directions'> & { readonly detail?: stri
 function networkKind(
   kind: string,
   planCut: (random: Prng, nodeIds: readonly number[]) => Cut,
+  hold = (fault: Fault, _during: DuringFault): Promise<void> => sleep(fault.holdMs),
 ): FaultKind<NetworkFault> {
   return {
     kind,
@@ -41,12 +46,12 @@ function networkKind(
       holdMs: planHold(random),
       isMajorityLost: false,
     }),
-    async apply(cluster, fault, onHit) {
+    async apply(cluster, fault, onHit, during) {
       const network = await networkOfCluster(cluster);
       await network.drop(fault.directions);
       onHit();
       try {
-        await sleep(fault.holdMs);
+        await hold(fault, during);
       } finally {
         await network.heal();
       }
@@ -86,10 +91,20 @@ export const oneway = networkKind('oneway', (random, nodeIds) => {
   return { nodes: peers.length === 1 ? [node, ...peers] : [node], directions, detail };
 });
 
-export const partial = networkKind('partial', (random, nodeIds) => {
+export const partial = networkKind('partial', planPair);
+
+export const cutlink: FaultKind<NetworkFault> = {
+  ...networkKind('cutlink', planPair, async (_fault, during) => {
+    await sleep(GRACE_MS);
+    await during.expectProgress();
+  }),
+  checksHealth: true,
+};
+
+function planPair(random: Prng, nodeIds: readonly number[]): Cut {
   const [a, b] = pickNodes(random, nodeIds, 2) as [number, number];
   return { nodes: [a, b], directions: bothWays(a, b) };
-});
+}
 
 function bothWays(a: number, b: number): Direction[] {
   return [

@@ -7,13 +7,14 @@ import { clock } from './clock.js';
 import { kill, killAll, killTwo } from './crash.js';
 import { eio, short, slowdisk, torn } from './disk-errors.js';
 import { enospc } from './disk-full.js';
+import { lowdisk } from './disk-low.js';
 import { powercut, powercutAll, powercutTwo } from './disk-power.js';
 import { bitflip } from './disk-corruption.js';
 import type { Fault, FaultKind } from './fault.js';
 import { fd } from './fd.js';
 import { move } from './move.js';
-import { cut, oneway, partial } from './network.js';
-import { pause, pauseTwo } from './pause.js';
+import { cut, cutlink, oneway, partial } from './network.js';
+import { pause, pauseAll, pauseTwo } from './pause.js';
 import { delay, midFrame } from './proxy.js';
 import { restart } from './restart.js';
 import { upgrade } from './upgrade.js';
@@ -30,15 +31,18 @@ export const KINDS: readonly FaultKind[] = [
   move,
   pause,
   pauseTwo,
+  pauseAll,
   cut,
   oneway,
   partial,
+  cutlink,
   delay,
   midFrame,
   powercut,
   powercutTwo,
   powercutAll,
   enospc,
+  lowdisk,
   eio,
   short,
   torn,
@@ -84,7 +88,7 @@ export function choose(kinds: readonly FaultKind[], isCached: boolean): Choice {
 
 /**
  * One fault a round. Each kind comes once before any comes twice, so that a run as long as its list
- * has shown them all.
+ * has shown them all. Follow-ups that are still due come after the last round.
  */
 export function planFaults(
   random: Prng,
@@ -93,9 +97,13 @@ export function planFaults(
   nodeIds: readonly number[],
 ): readonly Fault[] {
   let left: FaultKind[] = [];
-  return Array.from({ length: rounds }, () => {
+  const due = new Set<FaultKind>();
+  const plan = Array.from({ length: rounds }, () => {
     if (left.length === 0) left = [...kinds];
     const [kind] = left.splice(random.int(0, left.length), 1) as [FaultKind];
+    due.delete(kind);
+    if (kind.followUp !== undefined) due.add(kind.followUp);
     return kind.plan(random, nodeIds);
   });
+  return [...plan, ...[...due].map((kind) => kind.plan(random, nodeIds))];
 }

@@ -34,7 +34,7 @@ test('every invariant is broken somewhere', () => {
   // R3 is about files, below. The T, C and M invariants belong to other workloads.
   const broken = new Set<string>([...CASES.map(({ id }) => id), 'R3']);
   assert.equal(
-    Object.keys(INVARIANTS).filter((id) => !broken.has(id) && !/^[TCMD]/.test(id)),
+    Object.keys(INVARIANTS).filter((id) => !broken.has(id) && !/^[TCMDQL]/.test(id)),
     [],
   );
 });

@@ -38,6 +38,14 @@ export const INVARIANTS = {
   D7: 'a half message is delivered without a commit',
   D8: 'a due message is not delivered in time',
   D9: "a subscription's audit does not add up, or contradicts what clients saw",
+  D11: 'a scheduled message is lost, repeated, reordered or early',
+  D12: 'a transaction of sends and acks takes effect in part, twice, or after its abort',
+  Q1: 'a queue lock has two holders',
+  Q2: "an MQTT session's message is lost, reordered, or repeated at QoS 2",
+  Q3: 'the will of an earlier connection, or an older message, replaces a retained message',
+  L1: 'a workload does not resume after a fault',
+  L2: 'a workload stalls while one link is cut',
+  L5: 'with low disk, a consumer stalls or a publish is confirmed',
 } as const;
 
 export type ViolationId = keyof typeof INVARIANTS;

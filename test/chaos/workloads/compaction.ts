@@ -60,7 +60,8 @@ export class CompactionWorkload implements Workload {
   }
 
   async #write(): Promise<void> {
-    const { cluster, random } = this.#options;
+    const { cluster, progress, random } = this.#options;
+    const written = progress.operation('writes to the compacted topic', 'stops');
     const client = new RetryingClient(cluster.bootstrap, [TOPIC], 'compaction');
     const producerId = await client.retry(() => newProducerId(client));
     if (typeof producerId === 'string') throw new Error(`InitProducerId: ${producerId}`);
@@ -71,9 +72,11 @@ export class CompactionWorkload implements Workload {
         return [`key-${key}`, random.chance(0.3) ? null : String(sequence + i)];
       });
       this.#checker.sent(batch);
+      const startMs = Date.now();
       const error = await client.retry(() => produce(client, batch, producerId, sequence));
       if (error !== 'NONE') throw new Error(`Produce to ${TOPIC} at ${sequence}: ${error}`);
       this.#checker.acked();
+      written(startMs);
       await sleep(20);
     }
     await client.close();

@@ -22,10 +22,16 @@ export class SecurityWorkload implements Workload {
   readonly #options: WorkloadOptions;
   /** Whether each name must exist. */
   readonly #acked = new Map<string, boolean>();
+  /** Records progress, by the node's address. */
+  readonly #changed = new Map<string, (startMs: number) => void>();
   #isStopped = false;
 
   constructor(options: WorkloadOptions) {
     this.#options = options;
+    for (const address of options.cluster.bootstrap) {
+      const name = `security changes through ${address}`;
+      this.#changed.set(address, options.progress.operation(name, 'either'));
+    }
   }
 
   async run(): Promise<void> {
@@ -63,8 +69,12 @@ export class SecurityWorkload implements Workload {
 
   async #set(name: string, exists: boolean): Promise<void> {
     const { cluster, random } = this.#options;
-    if (await change(random.pick(cluster.bootstrap), name, exists)) this.#acked.set(name, exists);
-    else this.#acked.delete(name);
+    const address = random.pick(cluster.bootstrap);
+    const startMs = Date.now();
+    this.#acked.delete(name);
+    if (!(await change(address, name, exists))) return;
+    this.#acked.set(name, exists);
+    this.#changed.get(address)?.(startMs);
   }
 }
 

@@ -60,8 +60,12 @@ export class TransactionWorkload implements Workload {
     const client = new RetryingClient(this.#options.cluster.bootstrap, TOPICS, id);
     const producer = new Producer(client, id, version, this.#checker);
     const random = this.#options.random.fork();
+    const committed = this.#options.progress.operation(`transactions of ${id}`, 'stops');
     await producer.init();
-    while (!this.#isStopped) await producer.transact(random);
+    while (!this.#isStopped) {
+      const startMs = Date.now();
+      if (await producer.transact(random)) committed(startMs);
+    }
     await producer.checkOffset();
     // Only the timeout can end this one.
     await producer.begin();
@@ -112,7 +116,8 @@ class Producer {
     if (error !== 'NONE') throw new Error(`InitProducerId of ${this.#id}: ${error}`);
   }
 
-  async transact(random: Prng): Promise<void> {
+  /** Returns whether it committed. */
+  async transact(random: Prng): Promise<boolean> {
     const isAbandoned = !(await this.begin()) || random.chance(0.05);
     const name = transactionName(this.#id, this.#number);
     await sleep(random.int(0, 2 * PAUSE_MS));
@@ -123,6 +128,7 @@ class Producer {
     else if (isCommit) this.#checker.enter(name, 'committed');
     // Not always: it waits for the marker, which the next transaction should race with.
     if (!hasEnded || random.chance(0.3)) await this.checkOffset();
+    return hasEnded && isCommit;
   }
 
   /** Writes the records and the offset of the next transaction. False if it timed out. */

@@ -3,6 +3,7 @@ import type { Prng } from '#src/base/prng.js';
 import type { TestCluster } from '../../support/cluster.js';
 import { EAGER_COMPACTION } from '../../support/eager-compaction.js';
 import type { Fault } from '../faults/fault.js';
+import type { Progress } from '../history/progress.js';
 import type { Report } from '../history/violation.js';
 import type { Worker } from '../watchers/worker.js';
 
@@ -10,6 +11,8 @@ export type WorkloadOptions = {
   readonly cluster: TestCluster;
   readonly random: Prng;
   readonly report: Report;
+  /** Takes the activities whose liveness is checked. */
+  readonly progress: Progress;
   readonly log: (line: string) => void;
   /** Whether the faults corrupt data that a node may serve before it notices. */
   readonly toleratesDamage: boolean;
@@ -24,7 +27,11 @@ export type Workload = Worker & {
   prepare?(topicConfigs: readonly string[]): Promise<void>;
   /** The fault begins when this resolves. */
   beforeFault?(fault: Fault): Promise<void>;
+  /** All nodes have noticed that their disks are low. */
+  onLowDisk?(): void;
   afterFault?(): void;
+  /** The latest error of each client and each backlog, to explain a stall. */
+  lastErrors?(): ReadonlyMap<string, string>;
   /** Reads everything back after `run`. Returns counts of events that must have occurred. */
   judge(): Promise<Record<string, number>>;
   /** Checks the files of the stopped nodes. */

@@ -6,17 +6,42 @@ import type { Readable } from '../history/copies.js';
 import type { Report, Violation } from '../history/violation.js';
 import { keyOf, latestOffset } from '../reader.js';
 import { CompactionWorkload } from './compaction.js';
+import { amqpFlows } from './flows/amqp.js';
+import { type FlowProtocol, FlowWorkload } from './flows/flow-workload.js';
+import { httpFlows } from './flows/http.js';
+import { jmsFlows } from './flows/jms.js';
+import { kafkaFlows } from './flows/kafka.js';
+import { mqttFlows } from './flows/mqtt.js';
+import { nsqFlows } from './flows/nsq.js';
+import { rocketmqFlows } from './flows/rocketmq.js';
+import { stompFlows } from './flows/stomp.js';
+import { willFlows } from './flows/wills.js';
 import { QueueWorkload } from './queues/queues.js';
 import { SecurityWorkload } from './security.js';
 import { TransactionWorkload } from './transactions.js';
 import type { Workload, WorkloadOptions } from './workload.js';
 
+type Factory = (options: WorkloadOptions) => Workload;
+
+function flowsOf(protocol: FlowProtocol): Factory {
+  return (options) => new FlowWorkload(options, protocol);
+}
+
 const WORKLOADS = {
-  transactions: TransactionWorkload,
-  compaction: CompactionWorkload,
-  security: SecurityWorkload,
-  queues: QueueWorkload,
-};
+  transactions: (options) => new TransactionWorkload(options),
+  compaction: (options) => new CompactionWorkload(options),
+  security: (options) => new SecurityWorkload(options),
+  queues: (options) => new QueueWorkload(options),
+  kafka: flowsOf(kafkaFlows),
+  http: flowsOf(httpFlows),
+  amqp: flowsOf(amqpFlows),
+  nsq: flowsOf(nsqFlows),
+  stomp: flowsOf(stompFlows),
+  mqtt: flowsOf(mqttFlows),
+  wills: flowsOf(willFlows),
+  jms: flowsOf(jmsFlows),
+  rocketmq: flowsOf(rocketmqFlows),
+} satisfies Record<string, Factory>;
 
 export type WorkloadName = keyof typeof WORKLOADS;
 
@@ -36,8 +61,8 @@ export class Workloads {
     const random = new Prng(seed);
     const report: Report = (id, text) => void this.#violations.push({ id, text });
     this.#cluster = options.cluster;
-    this.workers = names.map(
-      (name) => new WORKLOADS[name]({ ...options, random: random.fork(), report }),
+    this.workers = names.map((name) =>
+      WORKLOADS[name]({ ...options, random: random.fork(), report }),
     );
     this.topics = this.workers.flatMap(({ topics }) => Object.keys(topics));
   }
@@ -47,6 +72,11 @@ export class Workloads {
       await this.#cluster.createTopic(topic, 1, [...sharedConfigs, ...configs]);
     }
     for (const workload of this.workers) await workload.prepare?.(sharedConfigs);
+  }
+
+  lastErrors(): string[] {
+    const errors = this.workers.flatMap((workload) => [...(workload.lastErrors?.() ?? [])]);
+    return errors.map(([client, error]) => `${client}: ${error}`);
   }
 
   async judge(): Promise<[event: string, count: number][]> {

@@ -1,5 +1,5 @@
 /** Starts JMS programs and the real broker, with the benchmarks' tools. */
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import type { TestCluster } from '../../support/cluster.js';
 import { exitOnSignal } from '../../support/exit-on-signal.js';
 import { freeBasePort } from '../../support/ports.js';
@@ -31,7 +31,7 @@ export async function jmsArguments(
   sources: readonly string[],
   directory = tempDir('jms'),
 ): Promise<string[]> {
-  const paths = sources.map((source) => join(HERE, source));
+  const paths = sources.map((source) => resolve(HERE, source));
   const classPath = await compileJms(part, paths, directory);
   return [...LIGHT_JVM, ...activemqProperties(), '-cp', `${classPath}:${directory}`];
 }

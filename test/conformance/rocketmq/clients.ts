@@ -6,7 +6,7 @@
  *     ROCKETMQ_SCENARIOS=batch,orderly
  */
 import { readdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import type { TestCluster } from '../../support/cluster.js';
 import { tempDir } from '../../support/temp-dir.js';
 import { REPOSITORY } from '../../tidy/source-tree.js';
@@ -58,7 +58,7 @@ export async function clientArguments(
   properties: Readonly<Record<string, string>> = {},
 ): Promise<string[]> {
   const directory = tempDir('rocketmq-client');
-  const paths = sources.map((source) => join(HERE, source));
+  const paths = sources.map((source) => resolve(HERE, source));
   return [
     ...LIGHT_JVM,
     ...java.confinedTo(directory, nameServer),

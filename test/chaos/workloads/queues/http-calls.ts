@@ -2,6 +2,8 @@
 import type { TestCluster } from '../../../support/cluster.js';
 
 const RESPONSE_MS_MAX = 8_000;
+/** No quorum, and no disk space. */
+export const TRANSIENT_STATUSES: ReadonlySet<number> = new Set([503, 507]);
 
 export type HttpMessage = {
   readonly value: string;
@@ -25,7 +27,7 @@ export async function post<T>(url: string, body: unknown): Promise<T | null> {
   })
     .then(async (each) => ({ status: each.status, text: await each.text() }))
     .catch(() => null);
-  if (response === null || response.status === 503) return null;
+  if (response === null || TRANSIENT_STATUSES.has(response.status)) return null;
   if (response.status === 200 || response.status === 409) return JSON.parse(response.text) as T;
   throw new Error(`POST ${url}: ${response.status} ${response.text}`);
 }

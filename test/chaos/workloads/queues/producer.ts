@@ -2,7 +2,7 @@
 import type { Prng } from '#src/base/prng.js';
 import type { CheckResult, Client, ClientError } from '#src/queue-client/public-types.js';
 import type { MessageHistory } from '../../history/deliveries.js';
-import { post } from './http-calls.js';
+import { post, TRANSIENT_STATUSES } from './http-calls.js';
 import type { TestMessage, TestQueue } from './test-queue.js';
 
 const GROUP = 'chaos.producers';
@@ -62,5 +62,5 @@ export class Producer {
 }
 
 function ignoreTransient(error: ClientError): undefined {
-  if (error.status !== null && error.status !== 503) throw error;
+  if (error.status !== null && !TRANSIENT_STATUSES.has(error.status)) throw error;
 }

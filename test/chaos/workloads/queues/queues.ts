@@ -139,15 +139,19 @@ export class QueueWorkload implements Workload {
   }
 
   async #consume(driver: Driver, signal: AbortSignal): Promise<void> {
-    const { cluster, log } = this.#options;
+    const { cluster, log, progress } = this.#options;
     const missing = driver.missing?.() ?? null;
     if (missing !== null) return log(`skipping ${driver.name}: ${missing}`);
     this.#counts[`deliveries to ${driver.name}`] = 0;
+    const received = progress.operation(`deliveries to ${driver.name}`, 'either');
     await driver.consume({
       cluster,
       queues: [...this.#queues].filter(([, own]) => own === driver.ownQueue).map(([q]) => q.name),
       signal,
-      handle: (each) => this.#handle(driver, each),
+      handle: (each) => {
+        received(Date.now());
+        return this.#handle(driver, each);
+      },
       onDisconnect: (node, reason) => this.#checkDisconnect(driver, node, reason),
     });
   }
