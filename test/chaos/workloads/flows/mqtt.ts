@@ -76,6 +76,7 @@ function open(workload: FlowWorkload, signal: AbortSignal, options: ClientOption
     reconnectOnConnackError: true,
   });
   client.on('error', (error) => workload.noteError(clientId, error));
+  client.on('connect', () => workload.noteError(`${clientId}, last connect`, `node ${node}`));
   workload.onMode(({ mayFailOver }) => {
     if (isAway() || (!mayFailOver && node !== home)) client.stream.destroy();
   });
