@@ -93,6 +93,9 @@ const CHAOS_SETTINGS: readonly string[] = [
   'group.initial.rebalance.delay.ms=500',
 ];
 
+/** A coordinator whose log replays to another state than its live one reports an error. */
+const VERIFY_REPLAY = 'coordinator.verify.interval.ms=2000';
+
 /** A cluster whose nodes are started as all of the kinds need it. */
 export async function startChaosCluster(
   kinds: readonly FaultKind[],
@@ -101,13 +104,15 @@ export async function startChaosCluster(
   const launch = await ClusterLaunch.make();
   try {
     for (const kind of kinds) await kind.prepareCluster?.(launch);
-    // The previous release lacks ACLs and these protocols. Only super users work without a quorum.
-    if (launch.nodeIds.every((id) => launch.node(id).main === null)) {
+    // An earlier release may lack ACLs, these protocols and the replay check.
+    const isCurrent = launch.nodeIds.every((id) => launch.node(id).main === null);
+    if (isCurrent) {
+      // Only super users work without a quorum.
       launch.authorization = { enabled: true, superUsers: ['User:ANONYMOUS'], allowIfNoAcl: false };
       launch.protocols = QUEUE_PROTOCOLS.filter(({ name }) => SERVED_PROTOCOLS.has(name));
     }
     const wanted = kinds.flatMap((kind) => kind.settings ?? []);
-    const all = [...CHAOS_SETTINGS, ...wanted, ...settings];
+    const all = [...CHAOS_SETTINGS, ...(isCurrent ? [VERIFY_REPLAY] : []), ...wanted, ...settings];
     return await TestCluster.start({ launch, settings: all });
   } catch (error) {
     launch.release();
