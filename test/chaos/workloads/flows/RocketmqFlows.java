@@ -212,6 +212,8 @@ public final class RocketmqFlows implements TransactionListener {
         Flows.pause(Flows.random(200));
         Flows.print("releasing", "queue-0", client);
         while (!unlock(client)) failedUnlocks++;
+        // The lock has no queue of waiters, so on a slow cluster a rival could starve.
+        Flows.pause((int) Math.min(3 * (System.currentTimeMillis() - startMs), 2 * TIMEOUT_MS));
       });
     }
 
