@@ -22,7 +22,7 @@ import { type DuringFault, type Fault, type FaultKind, pickNodes } from './fault
 /** The longest is longer than any time-out between nodes: links are given up and dialed again. */
 const HOLD_MS = { short: 500, least: 1_500, most: 7_000, long: 12_000 } as const;
 
-/** Longer than `broker.session.timeout.ms`, so a node that the cut gets fenced is fenced by then. */
+/** Longer than `broker.session.timeout.ms`, so any fencing has happened by then. */
 const GRACE_MS = 5_000;
 
 type NetworkFault = Fault & { readonly directions: readonly Direction[] };
