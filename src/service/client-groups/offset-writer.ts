@@ -72,8 +72,9 @@ export class OffsetWriter {
     this.#isScheduled = true;
     this.#clock.wake(BACKGROUND_MS, () => {
       this.#isScheduled = false;
-      for (const [groupId, group] of this.#groups)
-        this.#coordinators.tasks.watch(this.#enqueue(groupId, group));
+      for (const [groupId, group] of this.#groups) {
+        this.#coordinators.tasks.watch(this.#enqueue(groupId, group).catch(ignoreFailure));
+      }
       this.#schedule();
     });
   }
