@@ -30,8 +30,10 @@ const bodyOf = (value: string) => encodeBatch({ records: [{ value }] }, () => 0)
 
 class Harness extends FakeCluster {
   readonly sessions: HostedMachine<SessionChange, SessionStateMachine>;
+  isDiskLow = false;
   readonly retained = new HostedMachine<RetainedChange, RetainedStateMachine>(
-    (context, clock) => new RetainedStateMachine(context, clock, DEFAULT_RETAINED_LIMITS),
+    (context, clock) =>
+      new RetainedStateMachine(context, clock, DEFAULT_RETAINED_LIMITS, { lacksSpace: () => this.isDiskLow }),
   );
   readonly denied = new Set<string>();
   readonly dropped: number[] = [];
@@ -175,6 +177,17 @@ test('a will that is denied blocks nothing, and one that the log refuses waits',
   harness.log('pubsub').freeBytes = Infinity;
   await harness.run(3);
   assert.equal([harness.isBlocked(last), harness.values('pubsub')], [false, ['refused']]);
+});
+
+test('a will that the log takes under low disk also replaces the retained message', async () => {
+  const harness = new Harness();
+  const online = { kind: 'set', name: NAME, body: bodyOf('online') } as const;
+  harness.connect('offline');
+  harness.callRetained(online);
+  harness.isDiskLow = true;
+  harness.connect('later');
+  await harness.run(1);
+  assert.equal([harness.callRetained(online)?.kind, harness.retainedValue], ['full', 'offline']);
 });
 
 test('refused wills are dropped and reported before they keep clients out for long', async () => {
