@@ -49,6 +49,11 @@ function patchPlugin(patches: readonly Patch[]): Plugin {
       bundler.onResolve({ filter: /^#src\// }, ({ importer, path }) => ({
         path: join(REPOSITORY, resolveImport(importer, path) as string),
       }));
+      // It locates its hook relative to itself.
+      bundler.onResolve({ filter: /\/contained-error-gate\.js$/ }, () => ({
+        path: join(REPOSITORY, 'dist/test/support/contained-error-gate.js'),
+        external: true,
+      }));
       for (const [path, contents] of patched) {
         bundler.onLoad({ filter: new RegExp(`/${path}$`) }, () => ({ contents, loader: 'ts' }));
       }
