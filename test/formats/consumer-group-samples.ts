@@ -34,6 +34,18 @@ export function shareGroupLog(): FakePartition {
   return bench.partition;
 }
 
+/** Feature level 4. */
+export function fencedUnlockSamples() {
+  const bench = new ClientBench();
+  const locks = { clientId: 'a', queues: [queue(1)] };
+  const calls: ClientCall[] = [
+    { kind: 'lock', ...locks },
+    { kind: 'prepare-unlock', ...locks, ageMs: 0 },
+    { kind: 'unlock', ...locks, stamp: { instanceId: 'other', renewals: 1 } },
+  ];
+  return calls.map((call) => JSON.stringify([call, bench.call(call).value]));
+}
+
 /** Each call of a client group with its response, and the records that they leave. */
 export function clientGroupSamples() {
   const bench = new ClientBench();

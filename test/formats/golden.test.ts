@@ -54,6 +54,7 @@ import * as compaction from './compaction-samples.js';
 import {
   clientGroupSamples,
   consumerGroupLog,
+  fencedUnlockSamples,
   restrictedMemberLog,
   shareGroupLog,
 } from './consumer-group-samples.js';
@@ -316,5 +317,6 @@ pin('atomic commits', atomicSamples);
 pin('MQTT sessions', mqttSessionSamples);
 pin('retained messages', retainedSamples);
 pin('the order of MQTT wills', willOrderSamples);
+pin('fenced queue unlocks', fencedUnlockSamples);
 
 test.run();

@@ -215,6 +215,9 @@ export const FEATURE_LEVEL_WILL_ORDERING = 4;
 /** A data leader tells the dispatcher, and that the consumer, that a selector has thrown. */
 export const FEATURE_LEVEL_SELECTOR_FAILURES = 4;
 
+/** From this feature level on, a late unlock cannot release a RocketMQ client's newer lock. */
+export const FEATURE_LEVEL_FENCED_UNLOCKS = 4;
+
 /** What each feature level allows that the one before it does not. */
 export const FEATURES: Readonly<Record<number, string>> = {
   1: 'everything of the first release',
@@ -224,7 +227,8 @@ export const FEATURES: Readonly<Record<number, string>> = {
     'KIP-848 consumer groups; transactions; log compaction; named listeners; ' +
     'users, ACLs and quotas; queues and subscriptions; AMQP exchanges and bindings; ' +
     'partition numbers',
-  [FEATURE_LEVEL_WILL_ORDERING]: "MQTT wills are ordered before the client's next connection",
+  [FEATURE_LEVEL_WILL_ORDERING]:
+    "MQTT wills are ordered before the client's next connection; " + 'fenced queue unlocks',
 };
 
 /** Highest feature level this program understands, and the one a new cluster starts with. */

@@ -3,7 +3,16 @@
  * the partitions themselves, as RocketMQ's do. Field names go on the wire, and every call is safe
  * to repeat.
  */
-import { isAnything, isCount, isText, listOf, oneOf, orNull, shape } from '../../base/checks.js';
+import {
+  isAnything,
+  isCount,
+  isText,
+  listOf,
+  oneOf,
+  optional,
+  orNull,
+  shape,
+} from '../../base/checks.js';
 import type { Offset } from '../../base/units.js';
 import { isUuidText } from '../../base/uuid.js';
 import type { TopicIdentity } from '../offsets/topic-identity.js';
@@ -47,11 +56,16 @@ export type SyncCall = {
   readonly cursor: Cursor | null;
 };
 
-export type LockCall = {
-  readonly kind: 'lock' | 'unlock';
-  readonly clientId: string;
-  readonly queues: readonly GroupQueue[];
-};
+/** Orders an unlock against grants and renewals. The count restarts with each `instanceId`. */
+export type LockStamp = { readonly instanceId: string; readonly renewals: number };
+
+export type LockCall = { readonly clientId: string; readonly queues: readonly GroupQueue[] } & (
+  | { readonly kind: 'lock' }
+  /** Feature level 4. Finds the locks that were last renewed at least `ageMs` ago. */
+  | { readonly kind: 'prepare-unlock'; readonly ageMs: number }
+  /** Spares the locks that were renewed after `stamp`. Another instance's stamp is `stale`. */
+  | { readonly kind: 'unlock'; readonly stamp?: LockStamp }
+);
 
 export type CommitCall = {
   readonly kind: 'commit' | 'reset';
@@ -71,7 +85,8 @@ export type ClientCall =
 export type ClientRequest = { readonly groupId: string; readonly call: ClientCall };
 
 export type ClientResult =
-  | { readonly kind: 'done' }
+  | { readonly kind: 'done' | 'stale' }
+  | { readonly kind: 'prepared'; readonly queues: readonly GroupQueue[]; readonly stamp: LockStamp }
   | { readonly kind: 'synced'; readonly cursor: Cursor; readonly resets: readonly GroupOffset[] }
   | { readonly kind: 'members'; readonly members: readonly ListedMember[] }
   | { readonly kind: 'locked'; readonly queues: readonly GroupQueue[] }
@@ -116,7 +131,8 @@ const queue = { topic: isText, partition: isCount };
 const offset = { ...queue, offset: isCount };
 const member = { clientId: isText, host: isText, details: isText };
 const cursor = shape({ instanceId: isText, memberChanges: isCount, resets: isCount });
-const lock = shape({ clientId: isText, queues: listOf(shape(queue)) });
+const lock = { clientId: isText, queues: listOf(shape(queue)) };
+const stamp = shape({ instanceId: isText, renewals: isCount });
 const identity = shape({ topicId: isUuidText, createdAt: isCount });
 const commit = shape({
   offsets: listOf(shape({ ...offset, identity, clientId: orNull(isText), ageMs: isCount })),
@@ -131,8 +147,9 @@ export const isClientRequest = shape({
       members: orNull(listOf(shape({ ...member, topics: listOf(isText) }))),
       cursor: orNull(cursor),
     }),
-    lock,
-    unlock: lock,
+    lock: shape(lock),
+    'prepare-unlock': shape({ ...lock, ageMs: isCount }),
+    unlock: shape({ ...lock, stamp: optional(stamp) }),
     commit,
     reset: commit,
     members: isAnything,
@@ -144,6 +161,8 @@ export const isClientRequest = shape({
 
 export const isClientResponse = oneOf({
   done: isAnything,
+  stale: isAnything,
+  prepared: shape({ queues: listOf(shape(queue)), stamp }),
   synced: shape({ cursor, resets: listOf(shape(offset)) }),
   members: shape({ members: listOf(shape(member)) }),
   locked: shape({ queues: listOf(shape(queue)) }),

@@ -33,7 +33,7 @@ export class ClientGroup {
   constructor(groupId: string, env: ClientEnvironment, instanceId: string) {
     this.groupId = groupId;
     this.#env = env;
-    this.locks = new QueueLocks(env);
+    this.locks = new QueueLocks(env, instanceId);
     this.watch = new GroupWatch(env, instanceId);
     this.members = new ClientMembers(env, () => {
       if (this.memberCount === 0) this.markEmpty();

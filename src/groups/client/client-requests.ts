@@ -1,7 +1,7 @@
 /**
  * Serves the calls of client groups on an active coordinator. A response waits until the group's
  * records are committed and a quorum has confirmed the coordinator, so a deposed one neither lists
- * members nor renews a lock. Only polls skip this, because they promise nothing.
+ * members nor renews a lock. Only responses that promise nothing, such as polls, skip this.
  */
 import type { StoreDone } from '../group-environment.js';
 import type { GroupStateMachine } from '../group-state-machine.js';
@@ -47,9 +47,18 @@ export function serveClient(ports: ClientPorts, request: ClientRequest, done: Re
       const queues = machine.openClientGroup(groupId).locks.lock(call.clientId, call.queues);
       return confirm({ kind: 'locked', queues });
     }
-    case 'unlock':
-      group?.locks.unlock(call.clientId, call.queues);
+    case 'prepare-unlock': {
+      if (group === undefined) return confirm(DONE);
+      const queues = group.locks.heldSince(call.clientId, call.queues, call.ageMs);
+      return done({ kind: 'prepared', queues, stamp: group.locks.stamp });
+    }
+    case 'unlock': {
+      const { clientId, queues, stamp } = call;
+      const isStale = stamp !== undefined && stamp.instanceId !== group?.locks.stamp.instanceId;
+      if (isStale) return done({ kind: 'stale' });
+      group?.locks.unlock(clientId, queues, stamp?.renewals);
       return confirm(DONE);
+    }
     case 'commit':
     case 'reset':
       return commit(ports, groupId, group, call, done);

@@ -4,20 +4,32 @@
  */
 import type { Deadline } from '../../base/deadlines.js';
 import { CLIENT_KEYS } from '../group-records.js';
-import { type GroupQueue, queueName } from './client-calls.js';
+import { type GroupQueue, type LockStamp, queueName } from './client-calls.js';
 import { CLIENT_LOCK_VALUE, type ClientEnvironment, type ClientRecord } from './client-records.js';
 import { LOCK_MS, LOCKS_MAX } from './limits.js';
 
 export type HeldQueue = GroupQueue & { readonly clientId: string };
 
-type Lock = HeldQueue & { readonly expiry: Deadline };
+type Lock = HeldQueue & {
+  readonly expiry: Deadline;
+  /** The number and time of its last grant or renewal. */
+  renewal: number;
+  renewedAtMs: number;
+};
 
 export class QueueLocks {
   readonly #env: ClientEnvironment;
   readonly #locks = new Map<string, Lock>();
+  readonly #instanceId: string;
+  #renewals = 0;
 
-  constructor(env: ClientEnvironment) {
+  constructor(env: ClientEnvironment, instanceId: string) {
     this.#env = env;
+    this.#instanceId = instanceId;
+  }
+
+  get stamp(): LockStamp {
+    return { instanceId: this.#instanceId, renewals: this.#renewals };
   }
 
   get held(): ReadonlyMap<string, HeldQueue> {
@@ -25,7 +37,10 @@ export class QueueLocks {
   }
 
   restore(value: Buffer): void {
-    this.#renew(this.#add(CLIENT_LOCK_VALUE.decode(value)));
+    const lock = this.#add(CLIENT_LOCK_VALUE.decode(value));
+    this.#renew(lock);
+    // An unlock that has waited for this coordinator is not older than the lock.
+    lock.renewedAtMs = -Infinity;
   }
 
   /** Returns the queues that the client holds once the group's writes are committed. */
@@ -47,12 +62,21 @@ export class QueueLocks {
     return held;
   }
 
-  /** Ignores the queues that the client does not hold. */
-  unlock(clientId: string, queues: readonly GroupQueue[]): void {
+  /** The queues that the client holds, and has not renewed within `ageMs`. */
+  heldSince(clientId: string, queues: readonly GroupQueue[], ageMs: number): GroupQueue[] {
+    const sinceMs = this.#env.now() - ageMs;
+    return queues.filter((queue) => {
+      const lock = this.#locks.get(queueName(queue));
+      return lock?.clientId === clientId && lock.renewedAtMs <= sinceMs;
+    });
+  }
+
+  /** Ignores the queues that the client does not hold, or has renewed after `lastRenewal`. */
+  unlock(clientId: string, queues: readonly GroupQueue[], lastRenewal = Infinity): void {
     const releases: ClientRecord[] = [];
     for (const name of queues.map(queueName)) {
       const lock = this.#locks.get(name);
-      if (lock?.clientId !== clientId) continue;
+      if (lock?.clientId !== clientId || lock.renewal > lastRenewal) continue;
       this.#env.deadlines.cancel(lock.expiry);
       this.#locks.delete(name);
       releases.push(recordOf(name, null));
@@ -66,13 +90,15 @@ export class QueueLocks {
 
   #add(held: HeldQueue): Lock {
     const expiry = this.#env.deadlines.create(() => this.unlock(held.clientId, [held]));
-    const lock = { ...held, expiry };
+    const lock = { ...held, expiry, renewal: 0, renewedAtMs: 0 };
     this.#locks.set(queueName(held), lock);
     return lock;
   }
 
-  #renew({ expiry }: Lock): void {
-    this.#env.deadlines.set(expiry, this.#env.now() + LOCK_MS);
+  #renew(lock: Lock): void {
+    lock.renewal = ++this.#renewals;
+    lock.renewedAtMs = this.#env.now();
+    this.#env.deadlines.set(lock.expiry, lock.renewedAtMs + LOCK_MS);
   }
 }
 

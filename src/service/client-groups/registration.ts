@@ -45,7 +45,8 @@ export class Registration {
   readonly #onEnd: () => void;
   /** In the order of their last change. */
   readonly #members = new Map<LocalMember, ClientMember>();
-  readonly #clientIds = new Map<string, string>();
+  /** By connection. One that joins again has two members until the first has left. */
+  readonly #latest = new Map<string, LocalMember>();
   #bytes = 0;
   #serial = 0;
   #isRegistered = false;
@@ -72,7 +73,8 @@ export class Registration {
 
   /** The client that joined through this connection. */
   clientOf(connectionId: string): string | null {
-    return this.#clientIds.get(connectionId) ?? null;
+    const local = this.#latest.get(connectionId);
+    return (local && this.#members.get(local)?.clientId) ?? null;
   }
 
   /** Adds, replaces or removes a member. Resolves when the coordinator knows, or after a while. */
@@ -85,9 +87,9 @@ export class Registration {
     this.#members.delete(local);
     if (member !== null) {
       this.#members.set(local, member);
-      this.#clientIds.set(local.connectionId, member.clientId);
-    } else if (this.clientOf(local.connectionId) === old?.clientId) {
-      this.#clientIds.delete(local.connectionId);
+      this.#latest.set(local.connectionId, local);
+    } else if (this.#latest.get(local.connectionId) === local) {
+      this.#latest.delete(local.connectionId);
     }
     this.#serial = ++source.serial;
     this.#isRegistered = false;

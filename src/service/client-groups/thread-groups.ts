@@ -1,10 +1,12 @@
 /** What the sessions of one thread share in order to use client groups. It checks no ACLs. */
 import type { MonotonicMs } from '../../base/units.js';
 import { randomUuid } from '../../base/uuid.js';
+import { FEATURE_LEVEL_FENCED_UNLOCKS } from '../../control/image/records.js';
 import {
   type ClientMember,
   type GroupQueue,
   isSameMember,
+  type LockCall,
   memberBytes,
 } from '../../groups/client/client-calls.js';
 import { MEMBERS_MAX } from '../../groups/client/limits.js';
@@ -20,6 +22,7 @@ export const threadGroupsOf = perThread((backend: Backend) => new ThreadGroups(b
 export class ThreadGroups {
   readonly coordinators: CoordinatorClient;
   readonly offsets: OffsetWriter;
+  readonly #backend: Backend;
   readonly #source: Source;
   readonly #registrations = new Map<string, Registration>();
   /** By group. Each resolves when all its lock and unlock calls so far are over. */
@@ -28,6 +31,7 @@ export class ThreadGroups {
   constructor(backend: Backend) {
     const { clock } = backend;
     const coordinators = new CoordinatorClient(backend);
+    this.#backend = backend;
     this.coordinators = coordinators;
     this.offsets = new OffsetWriter(clock, coordinators);
     this.#source = { sourceId: randomUuid(), clock, coordinators, serial: 0, bytes: 0 };
@@ -85,11 +89,28 @@ export class ThreadGroups {
     });
   }
 
+  /** Takes two calls, so that one that times out and arrives late cannot release a newer lock. */
   unlock(groupId: string, clientId: string, queues: readonly GroupQueue[]): Promise<void> {
     const to = { deadlineMs: this.deadline() };
     return this.#inOrder(groupId, async () => {
+      const { clock } = this.#backend;
+      const startMs = clock.monotonicMs();
+      const call = (build: () => LockCall) => this.coordinators.call(groupId, build, to);
       await this.offsets.flush(groupId, to.deadlineMs);
-      await this.coordinators.call(groupId, () => ({ kind: 'unlock', clientId, queues }), to);
+      if (this.#backend.image().featureLevel < FEATURE_LEVEL_FENCED_UNLOCKS) {
+        return void (await call(() => ({ kind: 'unlock', clientId, queues })));
+      }
+      // The age spares a lock that the client has taken through another node in the meantime.
+      const prepare = (): LockCall => {
+        const ageMs = Math.floor(clock.monotonicMs() - startMs);
+        return { kind: 'prepare-unlock', clientId, queues, ageMs };
+      };
+      for (;;) {
+        const prepared = await call(prepare);
+        if (prepared.kind !== 'prepared') return;
+        const result = await call(() => ({ ...prepared, kind: 'unlock', clientId }));
+        if (result.kind !== 'stale') return;
+      }
     });
   }
 

@@ -39,6 +39,25 @@ test('a lock survives trimming, restarts after a load, and goes with its group',
   assert.equal(bench.lock('d', 0, 1), [0, 1]);
 });
 
+test("a late unlock does not release the client's newer lock, also after a failover", () => {
+  const bench = new ClientBench();
+  const queues = [queue(0), queue(1)];
+  const prepare = (ageMs = 0) => {
+    const { value } = bench.call({ kind: 'prepare-unlock', clientId: 'a', queues, ageMs });
+    if (value?.kind !== 'prepared') throw new Error(JSON.stringify(value));
+    return { ...value, kind: 'unlock', clientId: 'a' } as const;
+  };
+  bench.lock('a', 0, 1);
+  const late = prepare();
+  bench.lock('a', 0);
+  assert.equal([bench.kindOf(late), bench.lock('b', 0, 1)], ['done', [1]]);
+  bench.pass(1_000);
+  assert.equal([prepare(2_000).queues, prepare(500).queues], [[], [queue(0)]]);
+  bench.failover();
+  assert.equal([bench.kindOf(late), bench.lock('b', 0)], ['stale', []]);
+  assert.equal([bench.kindOf(prepare(2_000)), bench.lock('b', 0)], ['done', [0]]);
+});
+
 test('locks beyond the limit are not granted', () => {
   const partitions = Array.from({ length: LOCKS_MAX + 1 }, (_, i) => i);
   assert.is(new ClientBench().lock('a', ...partitions).length, LOCKS_MAX);

@@ -90,6 +90,18 @@ test('members on any node see each other, hand over queues, and are told of a re
   assert.equal(await retry(() => on(2).list()), []);
 });
 
+test('after a quick rejoin, a member is shown with the queues that it commits', async () => {
+  const left = join(1, 'rejoin', 'a').leave();
+  const again = join(1, 'rejoin', 'a');
+  await left;
+  await until('the member', async () => (await clientIds(1, 'rejoin')) === 'a');
+  await retry(() => on(1).commit('rejoin', [at(1)]));
+  const url = `${nodes.cluster.urls[1]}/groups/describe?group=rejoin`;
+  const shown = (await (await fetch(url)).json()) as GroupDetails;
+  assert.is(shown.partitions.items[0]?.memberId, 'a');
+  await again.leave();
+});
+
 test('offsets are stored in call order, and commitSoon needs no other call', async () => {
   await Promise.allSettled([3, 9, 4].map((offset) => on(1).commit('order', [at(offset)])));
   assert.equal(await retry(() => on(1).committed('order', 't')), [at(4)]);
