@@ -44,6 +44,7 @@ import { requestFromController } from './metadata/controller-requests.js';
 import { DiskSpaceMonitor, isDiskSpaceMessage } from './node/disk-space.js';
 import { Bootstrap, isBootstrapMessage } from './metadata/bootstrap.js';
 import { Acceptor } from './routing/acceptor.js';
+import { ClientDrain, isDrainingMessage } from './node/client-drain.js';
 import { ControlledShutdown, isClosingMessage } from './node/controlled-shutdown.js';
 import { MetadataWaiters } from './shard/metadata-waiters.js';
 import { startMainBackend } from './routing/main-backend.js';
@@ -106,6 +107,8 @@ export type RunningBroker = {
   status(listener: string): Promise<string>;
   progress(): Promise<StartupProgress>;
   readonly reportError: ReportError;
+  /** Precedes a planned `close`: serves on while clients move away, for a bounded time. */
+  drain(signal?: AbortSignal): Promise<void>;
   /** Transfers leadership, closes every log cleanly and stops the threads. */
   close(): Promise<void>;
   /** For killing an in-process node: these connections are outside its socket layer. */
@@ -181,6 +184,7 @@ class Broker implements RunningBroker {
   readonly #forwarding: MainLinkForwarding;
   readonly #shards: ShardPool;
   readonly #shutdown: ControlledShutdown;
+  readonly #clientDrain: ClientDrain;
   readonly #lost: LostDirectories;
   readonly #bootstrap: Bootstrap;
   readonly #producerIds: ProducerIds;
@@ -265,6 +269,7 @@ class Broker implements RunningBroker {
       shards: this.#shards,
       steady: this.#steady,
     });
+    this.#clientDrain = this.#makeClientDrain();
     this.#bootstrap = this.#makeBootstrap();
     this.#setPeers(peersOf(config, shards));
     this.#bootstrap.start();
@@ -312,6 +317,19 @@ class Broker implements RunningBroker {
       send: (to, message) => this.#links.sendControl(to, message),
       onRepaired: this.#reportIdentityRepair,
       onDecided: (state) => this.#onBootstrapped(state),
+    });
+  }
+
+  #makeClientDrain(): ClientDrain {
+    return new ClientDrain({
+      self: this.#config.nodeId,
+      clock: this.#clock,
+      logger: this.#logger,
+      links: this.#links,
+      shards: this.#shards,
+      drainMs: this.#config.cluster.settings['controlled.shutdown.drain.ms'],
+      control: () => this.#control,
+      liveNodes: () => this.#shutdown.successors(this.#metadata),
     });
   }
 
@@ -375,6 +393,10 @@ class Broker implements RunningBroker {
 
   dropMainClients(): void {
     this.#frontEnds.destroy();
+  }
+
+  drain(signal?: AbortSignal): Promise<void> {
+    return this.#clientDrain.run(signal);
   }
 
   async close(): Promise<void> {
@@ -502,6 +524,7 @@ class Broker implements RunningBroker {
         onLinkDown: (peer, reason) => {
           this.#logger.info({ peer, reason }, 'peer down');
           this.#shutdown.onLinkDown(peer);
+          this.#clientDrain.onLinkDown(peer);
           this.#diskSpace.onLinkDown(peer);
           this.#forwarding.onLinkDown(peer);
           this.#metadata?.replica.onLinkDown(peer);
@@ -567,8 +590,11 @@ class Broker implements RunningBroker {
       control: () => this.#control,
       status: (listener) => this.status(listener),
       isDiskLow: (nodeId) => this.#diskSpace.isLow(nodeId),
-      unready: () =>
-        this.#readiness.isReady ? unloadedReasons(this.#faults()) : unreadyReasons(this.#state()),
+      unready: () => {
+        if (this.#clientDrain.isWaiting) return ['stopping: its clients are moving to other nodes'];
+        if (!this.#readiness.isReady) return unreadyReasons(this.#state());
+        return unloadedReasons(this.#faults());
+      },
       send: (to, message, bytes) => this.#links.sendControl(to, message, bytes),
     });
   }
@@ -760,6 +786,7 @@ class Broker implements RunningBroker {
 
   #onControl(from: number, message: unknown): void {
     if (isClosingMessage(message)) this.#shutdown.onClosing(from);
+    else if (isDrainingMessage(message)) this.#clientDrain.onMessage(from, message);
     else if (isDiskSpaceMessage(message)) this.#diskSpace.onMessage(from, message);
     else if (isElectionsMessage(message)) this.#monitor.timeline.onMessage(message);
     else if (isBootstrapMessage(message)) this.#bootstrap.onMessage(from, message);

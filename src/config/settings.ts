@@ -270,6 +270,12 @@ const NODE_SETTINGS = {
     { min: 1 },
     "A replica that has not reached the end of its leader's log for this long is not in sync.",
   ),
+  'controlled.shutdown.drain.ms': integer(
+    'ms',
+    35_000,
+    { min: 0, max: 3_600_000 },
+    'How long a stopping node serves RocketMQ clients until they have polled a new route. 0: never.',
+  ),
   'broker.heartbeat.interval.ms': integer(
     'ms',
     500,

@@ -9,6 +9,7 @@
  */
 import type { Socket } from 'node:net';
 import type { TimerClock } from '../base/clock.js';
+import type { NodeId } from '../base/units.js';
 import type { BrokerConfig } from '../config/config.js';
 import type { ConnectionId, Sockets } from '../native/sockets.js';
 import type { ErrorBoundary } from '../observability/error-boundary.js';
@@ -81,6 +82,12 @@ export type ShardFrontEnd = {
   abort?(id: ConnectionId): void;
   /** Called periodically, for timeouts. */
   tick?(): void;
+  /**
+   * The broker is going to shut down, and serves as usual until then. Point clients to the first
+   * suitable node of `successors`. Returns the connections that still depend on this node. Called
+   * repeatedly, until that is 0 or `controlled.shutdown.drain.ms` has passed.
+   */
+  drain?(successors: readonly NodeId[]): number;
   /** The broker is about to shut down, and still reaches its peers. Called any number of times. */
   retire?(): void;
   /** The broker is shutting down: start no more requests. */

@@ -98,7 +98,10 @@ export type TestCluster = {
   leaderOf(topic: string, partition: number): number | null;
   /** Kills a node as `kill -9` does, keeping its disk. Throws NOT_RUNNING if it is down. */
   kill(nodeId: number | null): void;
-  /** Stops a node gracefully, transferring leadership first. */
+  /**
+   * Stops a node gracefully, transferring leadership first. It waits up to 35 s of cluster time for
+   * its RocketMQ clients to poll a new route.
+   */
   stop(nodeId: number | null): Promise<void>;
   /**
    * Restarts a node with the same disk and port. Use {@link settle} to wait until it has rejoined.

@@ -124,6 +124,8 @@ export class TestNode {
   async stop(): Promise<void> {
     const incarnation = this.#incarnation;
     const killed = new Promise<void>((resolve) => incarnation?.releases.push(resolve));
+    await Promise.race([incarnation?.broker?.drain(), killed]);
+    if (this.#incarnation !== incarnation) return;
     await Promise.race([incarnation?.broker?.close(), killed]);
     if (this.#incarnation === incarnation) this.kill();
   }

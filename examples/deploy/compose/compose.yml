@@ -14,7 +14,7 @@ x-node: &node
   depends_on:
     init: { condition: service_completed_successfully }
   restart: unless-stopped
-  stop_grace_period: 15s
+  stop_grace_period: 50s
   ulimits: { nofile: 262144 }
   healthcheck:
     test:

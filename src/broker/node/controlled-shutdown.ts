@@ -58,7 +58,7 @@ export class ControlledShutdown {
     for (const nodeId of links.linked()) links.sendControl(nodeId, message);
     links.flush();
     while (clock.monotonicMs() < deadlineMs) {
-      const successors = this.#successors(metadata);
+      const successors = this.successors(metadata);
       // No other node stays up.
       if (successors.length === 0) return;
       metadata?.replica.transferLeadership(undefined, (nodeId) => successors.includes(nodeId));
@@ -104,7 +104,7 @@ export class ControlledShutdown {
   }
 
   /** Nodes that are linked, not fenced and not closing themselves. */
-  #successors(metadata: MetadataGroup | null): NodeId[] {
+  successors(metadata: MetadataGroup | null): NodeId[] {
     return [...(metadata?.control.image.brokers.values() ?? [])]
       .filter(({ nodeId, isFenced }) => !isFenced && !this.#closing.has(nodeId))
       .filter(({ nodeId }) => this.#options.links.isUp(nodeId))

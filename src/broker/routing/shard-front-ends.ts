@@ -1,6 +1,7 @@
 /** Hosts the front ends of one shard, and maps each client connection to its front end. */
 import { assert } from '../../base/assert.js';
 import { shardConnectionsMax } from '../../base/limits.js';
+import type { NodeId } from '../../base/units.js';
 import type { Listener } from '../../config/listeners.js';
 import type { FrontEnd, ShardFrontEnd, ShardHost } from '../../frontend/front-end.js';
 import type { ConnectionId } from '../../native/sockets.js';
@@ -155,6 +156,17 @@ export class ShardFrontEnds {
   tick(): void {
     this.#tasks.run(() => this.#handshakes?.tick());
     this.#callAll('tick');
+  }
+
+  /** Returns the connections that still depend on this node. */
+  drain(successors: readonly NodeId[]): number {
+    let count = 0;
+    for (const { frontEnd } of this.#slots.values()) {
+      this.#tasks.run(() => {
+        count += frontEnd?.drain?.(successors) ?? 0;
+      });
+    }
+    return count;
   }
 
   retire(): void {

@@ -593,6 +593,9 @@ export class ShardThread {
     this.#main.onCall('barrier', (_payload, respond) => respond(null));
     this.#main.onCall('shard-status', (use, respond) => respond(this.#status(use as StatusCall)));
     this.#main.onCall('open-count', (_payload, respond) => respond(this.#reconciler.openCount));
+    this.#main.onCall('drain', (successors, respond) => {
+      respond(this.#frontEnds.drain(successors as number[]));
+    });
     this.#main.onCall('retire', (targets, respond) => {
       this.#frontEnds.retire();
       try {

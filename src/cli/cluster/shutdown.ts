@@ -1,10 +1,35 @@
-/** Stops node processes within ten seconds: SIGTERM first, then SIGKILL. */
+/** Stops node processes: SIGTERM first, then SIGKILL. */
 import { LograftError } from '../../base/errors.js';
+import type { NodeId } from '../../base/units.js';
 import { type ProcessId, signal, stateOf } from '../../broker/node/processes.js';
+import { readResolvedConfig, resolvedConfigFile } from '../../config/node-config.js';
+import type { Output } from '../output.js';
 import { waitForState } from './wait.js';
 
 const GRACE_MS = 8_000;
 const FORCED_MS = 1_500;
+/** A node that is not draining has usually exited by then. */
+const NOTE_AFTER_MS = 4_000;
+
+/** Stops one node of a cluster that goes on, so it may first drain its clients. */
+export async function stopWithDraining(
+  output: Output,
+  dataDir: string,
+  { id, process }: { readonly id: NodeId; readonly process: ProcessId },
+): Promise<void> {
+  const { settings } = readResolvedConfig(resolvedConfigFile(dataDir));
+  const drainMs = settings['controlled.shutdown.drain.ms'];
+  const text = `node ${id} waits up to ${drainMs / 1000} s for any RocketMQ clients to move`;
+  const timer = drainMs > NOTE_AFTER_MS && setTimeout(() => output.note(text), NOTE_AFTER_MS);
+  try {
+    await output.progress(
+      () => `stopping node ${id}`,
+      stopProcesses([process], drainMs + GRACE_MS),
+    );
+  } finally {
+    if (timer) clearTimeout(timer);
+  }
+}
 
 /** Throws TIMED_OUT if a process survives SIGKILL, as it can on a hung disk. */
 export async function stopProcesses(

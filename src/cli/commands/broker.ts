@@ -17,7 +17,7 @@ import { serveStatus } from '../cluster/status-channel.js';
 import { usage } from '../options.js';
 import { EXIT, errorText, type Output, table } from '../output.js';
 
-/** A longer shutdown is considered hung. Acknowledged data is safe without a clean shutdown. */
+/** After draining, a longer shutdown is considered hung. Acknowledged data is safe regardless. */
 const CLOSE_MS_MAX = 7_000;
 
 export type BrokerOptions = LaunchOptions &
@@ -46,6 +46,7 @@ export async function broker(output: Output, options: BrokerOptions): Promise<nu
   containStrayErrors(running.reportError, exitOnFatalError);
   serveStatus(running);
   await ending;
+  await drain(running);
   await closeInTime(running);
   return EXIT.done;
 }
@@ -92,6 +93,15 @@ function shutdownRequested(): Promise<void> {
     process.once('SIGTERM', () => resolve());
     process.once('SIGINT', () => resolve());
   });
+}
+
+/** A further signal cuts it short. */
+async function drain(running: RunningBroker): Promise<void> {
+  const controller = new AbortController();
+  const abort = (): void => controller.abort();
+  process.on('SIGTERM', abort).on('SIGINT', abort);
+  await running.drain(controller.signal);
+  process.off('SIGTERM', abort).off('SIGINT', abort);
 }
 
 async function closeInTime(running: RunningBroker): Promise<void> {

@@ -20,7 +20,7 @@ import {
   type LocateOptions,
 } from '../cluster/locate.js';
 import { fetchNodeStatus, type NodeStatus } from '../cluster/node-status.js';
-import { stopProcesses } from '../cluster/shutdown.js';
+import { stopWithDraining } from '../cluster/shutdown.js';
 import { unregisterBroker } from '../../client/admin.js';
 import type { KafkaClient } from '../../client/client.js';
 import { KafkaError } from '../../client/errors.js';
@@ -47,7 +47,7 @@ export async function removeCommand(
   mustNotVote(status, nodeId);
   await withClient(options, (client) => mustBeDrained(client, status, nodeId));
   const leaving = liveNodes(cluster.state).filter(({ id }) => id === nodeId);
-  await stopProcesses(leaving.map((node) => node.process));
+  for (const node of leaving) await stopWithDraining(output, cluster.dataDir, node);
   await output.progress(() => 'waiting for the controller', untilFenced(other, nodeId));
   await withClient(options, (client) => unregister(client, nodeId));
   await updateCluster(cluster.dataDir, (before) => withoutLast(cluster.dataDir, before, nodeId));

@@ -9,7 +9,7 @@ import type { ProcessId } from '../../broker/node/processes.js';
 import { liveNodes } from '../cluster/cluster-file.js';
 import { describeCluster, observeAll } from '../cluster/cluster-status.js';
 import { type LocatedCluster, locateCluster, runningNodes } from '../cluster/locate.js';
-import { stopProcesses } from '../cluster/shutdown.js';
+import { stopWithDraining } from '../cluster/shutdown.js';
 import { EXIT, type Output } from '../output.js';
 import { findTarget, type TargetOptions } from './signal.js';
 import { startNode } from './start.js';
@@ -27,7 +27,7 @@ export async function stop(
   const cluster = await locateCluster(options);
   runningNodes(cluster);
   const { id } = await findTarget(cluster, target, options);
-  const { pid } = await output.progress(() => `stopping node ${id}`, stopNode(cluster, id));
+  const { pid } = await stopNode(output, cluster, id);
   output.result({ node: id, pid, signal: 'SIGTERM' }, `node ${id}, pid ${pid}: stopped`);
   return EXIT.done;
 }
@@ -54,7 +54,7 @@ export async function restart(
   for (const id of ids) {
     const before = await locateCluster(options);
     checkOthers(before, id);
-    await output.progress(() => `stopping node ${id}`, stopNode(before, id));
+    await stopNode(output, before, id);
     const starting = startNode(await locateCluster(options), id, {
       timeoutMs: options.timeout * 1000,
       isWaitingForSync: true,
@@ -85,9 +85,10 @@ function checkOthers({ state }: LocatedCluster, id: NodeId): void {
   );
 }
 
-async function stopNode({ state }: LocatedCluster, id: NodeId): Promise<ProcessId> {
+async function stopNode(output: Output, cluster: LocatedCluster, id: NodeId): Promise<ProcessId> {
+  const { state, dataDir } = cluster;
   const node = liveNodes(state).find((candidate) => candidate.id === id);
   if (node === undefined) throw new LograftError('NOT_FOUND', `node ${id} is not running`);
-  await stopProcesses([node.process]);
+  await stopWithDraining(output, dataDir, node);
   return node.process;
 }

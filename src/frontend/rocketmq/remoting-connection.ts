@@ -5,7 +5,7 @@
 import { setMaxListeners } from 'node:events';
 import { concurrencyLimit } from '../../base/concurrency-limit.js';
 import { LograftError } from '../../base/errors.js';
-import type { MonotonicMs } from '../../base/units.js';
+import type { MonotonicMs, NodeId } from '../../base/units.js';
 import type { ConnectionId, Sockets } from '../../native/sockets.js';
 import { INTERNAL_ERROR_TEXT } from '../../observability/error-boundary.js';
 import type { Warn } from '../../observability/rate-limited-warning.js';
@@ -27,6 +27,7 @@ import { Consumers } from './consumers.js';
 import { routeWhenRefused } from './handlers/name-server.js';
 import { failureOf, handle } from './handlers/registry.js';
 import { ReplyInbox } from './reply-inbox.js';
+import { RouteHold } from './route-hold.js';
 import { verifyRequest } from './signature.js';
 
 const MiB = 1 << 20;
@@ -46,6 +47,8 @@ const IDLE_MS_MAX = 120_000;
 export type ConnectionHost = {
   readonly sockets: Sockets;
   readonly checkBacks: CheckBacks;
+  readonly pollMsMax: number;
+  successors: readonly NodeId[];
   readonly warn: Warn;
   onLogin(id: ConnectionId): void;
 };
@@ -54,6 +57,7 @@ export class RemotingConnection implements Client, Producer {
   readonly host: Buffer;
   readonly consumers: Consumers;
   readonly replies: ReplyInbox;
+  readonly routeHold: RouteHold;
   storeHost = encodeHost('', 0);
   service: ShardService;
   readonly #id: ConnectionId;
@@ -82,6 +86,7 @@ export class RemotingConnection implements Client, Producer {
     this.#shard = shard;
     this.service = service;
     this.host = encodeHost(peer.host, peer.port);
+    this.routeHold = new RouteHold(shard.pollMsMax);
     this.consumers = new Consumers(this.notify, service.boundary);
     this.replies = new ReplyInbox(service, (content) => {
       if (!this.isCongested) this.notify(content);
@@ -99,6 +104,10 @@ export class RemotingConnection implements Client, Producer {
 
   get signal(): AbortSignal {
     return this.#abort.signal;
+  }
+
+  get successors(): readonly NodeId[] {
+    return this.#shard.successors;
   }
 
   get isCongested(): boolean {
@@ -170,6 +179,7 @@ export class RemotingConnection implements Client, Producer {
     try {
       while (this.#hold !== null) await this.#hold;
       const service = this.#admit(command);
+      this.routeHold.onRequest(command.code);
       response = await handle(Object.assign(command, { service, client: this }));
     } catch (error) {
       response = this.#failure(command, error);

@@ -1,6 +1,7 @@
 /** The connections of RocketMQ's remoting protocol on one shard: name server and broker in one. */
 import { isIP } from 'node:net';
 import { systemLookup } from '../../base/dns.js';
+import type { NodeId } from '../../base/units.js';
 import type { Address } from '../../config/listeners.js';
 import type { ConnectionId } from '../../native/sockets.js';
 import { rateLimitedWarning } from '../../observability/rate-limited-warning.js';
@@ -20,11 +21,13 @@ export class RocketMqFrontEnd implements ShardFrontEnd {
   readonly #storeHosts = new Map<string, Promise<Buffer>>();
 
   constructor(shard: ShardHost) {
-    const { sockets, logger, clock } = shard;
+    const { sockets, logger, clock, config } = shard;
     this.#connections = new ConnectionTable(shard, CHECK_INTERVAL_MS);
     this.#host = {
       sockets,
       checkBacks: new CheckBacks(),
+      pollMsMax: config.cluster.settings['controlled.shutdown.drain.ms'],
+      successors: [],
       warn: rateLimitedWarning(logger, clock, 'RocketMQ request refused'),
       onLogin: this.#connections.onLogin,
     };
@@ -48,6 +51,15 @@ export class RocketMqFrontEnd implements ShardFrontEnd {
 
   tick(): void {
     this.#connections.tick();
+  }
+
+  drain(successors: readonly NodeId[]): number {
+    this.#host.successors = successors;
+    let count = 0;
+    this.#connections.visit(({ routeHold }) => {
+      if (routeHold.isHeld) count++;
+    });
+    return count;
   }
 
   stop(): void {

@@ -1,8 +1,9 @@
 /**
  * The cluster as RocketMQ's clients see it: one broker, whose master is the node that they asked.
  * The other nodes are its slaves. Consumers send heartbeats to slaves too, so they stay in their
- * groups when their own node fails.
+ * groups when their own node fails. A draining node names its successor as the master.
  */
+import type { NodeId } from '../../base/units.js';
 import { formatAddress } from '../../config/addresses.js';
 import { liveBrokers } from '../../control/image/image.js';
 import type { ShardService } from '../../service/service.js';
@@ -20,18 +21,28 @@ export function messageQueue(topic: string, queueId: number): MessageQueue {
   return { brokerName: BROKER_NAME, queueId, topic };
 }
 
-export function brokerData(service: ShardService): object {
-  const { name } = service.session.listener;
+export function brokerData(service: ShardService, successors: readonly NodeId[]) {
   const broker = masterOnly(service);
   const { brokerAddrs } = broker;
-  const image = service.image();
-  const shift = image.brokers.has(0) ? 1 : 0;
-  for (const { nodeId, listeners } of liveBrokers(image)) {
+  const others = otherAddresses(service);
+  const successor = successors.find((nodeId) => others.has(nodeId));
+  const shift = service.image().brokers.has(0) ? 1 : 0;
+  for (const [nodeId, address] of others) {
+    brokerAddrs[nodeId === successor ? 0 : nodeId + shift] = address;
+  }
+  return { broker, isRedirect: successor !== undefined };
+}
+
+/** Of the client's listener on the other live nodes. */
+function otherAddresses(service: ShardService): Map<NodeId, string> {
+  const { name } = service.session.listener;
+  const addresses = new Map<NodeId, string>();
+  for (const { nodeId, listeners } of liveBrokers(service.image())) {
     const listener = listeners?.find((each) => each.name === name);
     if (listener === undefined || nodeId === service.nodeId || service.isLost(nodeId)) continue;
-    brokerAddrs[nodeId + shift] = formatAddress(listener.advertised.host, listener.advertised.port);
+    addresses.set(nodeId, formatAddress(listener.advertised.host, listener.advertised.port));
   }
-  return broker;
+  return addresses;
 }
 
 /** This node, without its slaves. */

@@ -21,7 +21,11 @@ import { findTopic, noTopic } from '../topics.js';
 const ROUTED_NAMES = [CLUSTER_NAME, `${CLUSTER_NAME}_REPLY_TOPIC`];
 
 export function route(call: Call): Content {
-  return { body: JSON.stringify(routeData(brokerData(call.service), queueCount(call))) };
+  const { service, client } = call;
+  const queues = queueCount(call);
+  const { broker, isRedirect } = brokerData(service, client.successors);
+  if (isRedirect) client.routeHold.onRedirected();
+  return { body: JSON.stringify(routeData(broker, queues)) };
 }
 
 /**
@@ -33,8 +37,8 @@ export function routeWhenRefused(service: ShardService, { code, fields }: Comman
   return { body: JSON.stringify(routeData(masterOnly(service), DEFAULT_TOPIC_QUEUES)) };
 }
 
-export function clusterInfo({ service }: Call): Content {
-  const brokerAddrTable = { [BROKER_NAME]: brokerData(service) };
+export function clusterInfo({ service, client }: Call): Content {
+  const brokerAddrTable = { [BROKER_NAME]: brokerData(service, client.successors).broker };
   const clusterAddrTable = { [CLUSTER_NAME]: [BROKER_NAME] };
   return { body: JSON.stringify({ brokerAddrTable, clusterAddrTable }) };
 }

@@ -19,8 +19,8 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
-      # On SIGTERM the node transfers its leaderships and exits.
-      terminationGracePeriodSeconds: 30
+      # On SIGTERM the node drains RocketMQ clients for up to 35 s, and then needs up to 10 s.
+      terminationGracePeriodSeconds: 50
       imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
       nodeSelector: {{ toJson .Values.nodeSelector }}
       tolerations: {{ toJson .Values.tolerations }}
