@@ -274,7 +274,7 @@ const NODE_SETTINGS = {
     'ms',
     35_000,
     { min: 0, max: 3_600_000 },
-    'How long a stopping node serves RocketMQ clients until they have polled a new route. 0: never.',
+    'The longest that a stopping node waits for its RocketMQ clients to poll a new route.',
   ),
   'broker.heartbeat.interval.ms': integer(
     'ms',

@@ -59,13 +59,19 @@ export type SyncCall = {
 /** Orders an unlock against grants and renewals. The count restarts with each `instanceId`. */
 export type LockStamp = { readonly instanceId: string; readonly renewals: number };
 
-export type LockCall = { readonly clientId: string; readonly queues: readonly GroupQueue[] } & (
-  | { readonly kind: 'lock' }
-  /** Feature level 4. Finds the locks that were last renewed at least `ageMs` ago. */
-  | { readonly kind: 'prepare-unlock'; readonly ageMs: number }
-  /** Spares the locks that were renewed after `stamp`. Another instance's stamp is `stale`. */
-  | { readonly kind: 'unlock'; readonly stamp?: LockStamp }
-);
+export type LockCall = {
+  readonly kind: 'lock' | 'unlock';
+  readonly clientId: string;
+  readonly queues: readonly GroupQueue[];
+  /** An unlock spares the locks that were renewed after it. Another instance's is `stale`. */
+  readonly stamp?: LockStamp;
+};
+
+/** Feature level 4. Finds the locks that were last renewed at least `ageMs` ago. */
+export type PrepareUnlockCall = Pick<LockCall, 'clientId' | 'queues'> & {
+  readonly kind: 'prepare-unlock';
+  readonly ageMs: number;
+};
 
 export type CommitCall = {
   readonly kind: 'commit' | 'reset';
@@ -75,6 +81,7 @@ export type CommitCall = {
 export type ClientCall =
   | SyncCall
   | LockCall
+  | PrepareUnlockCall
   | CommitCall
   | { readonly kind: 'committed'; readonly topic: string | null }
   | { readonly kind: 'members' }
@@ -85,7 +92,8 @@ export type ClientCall =
 export type ClientRequest = { readonly groupId: string; readonly call: ClientCall };
 
 export type ClientResult =
-  | { readonly kind: 'done' | 'stale' }
+  | { readonly kind: 'done' }
+  | { readonly kind: 'stale' }
   | { readonly kind: 'prepared'; readonly queues: readonly GroupQueue[]; readonly stamp: LockStamp }
   | { readonly kind: 'synced'; readonly cursor: Cursor; readonly resets: readonly GroupOffset[] }
   | { readonly kind: 'members'; readonly members: readonly ListedMember[] }

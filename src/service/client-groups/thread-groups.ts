@@ -3,10 +3,10 @@ import type { MonotonicMs } from '../../base/units.js';
 import { randomUuid } from '../../base/uuid.js';
 import { FEATURE_LEVEL_FENCED_UNLOCKS } from '../../control/image/records.js';
 import {
+  type ClientCall,
   type ClientMember,
   type GroupQueue,
   isSameMember,
-  type LockCall,
   memberBytes,
 } from '../../groups/client/client-calls.js';
 import { MEMBERS_MAX } from '../../groups/client/limits.js';
@@ -95,13 +95,13 @@ export class ThreadGroups {
     return this.#inOrder(groupId, async () => {
       const { clock } = this.#backend;
       const startMs = clock.monotonicMs();
-      const call = (build: () => LockCall) => this.coordinators.call(groupId, build, to);
+      const call = (build: () => ClientCall) => this.coordinators.call(groupId, build, to);
       await this.offsets.flush(groupId, to.deadlineMs);
       if (this.#backend.image().featureLevel < FEATURE_LEVEL_FENCED_UNLOCKS) {
         return void (await call(() => ({ kind: 'unlock', clientId, queues })));
       }
       // The age spares a lock that the client has taken through another node in the meantime.
-      const prepare = (): LockCall => {
+      const prepare = (): ClientCall => {
         const ageMs = Math.floor(clock.monotonicMs() - startMs);
         return { kind: 'prepare-unlock', clientId, queues, ageMs };
       };

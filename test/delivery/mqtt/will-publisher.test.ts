@@ -33,7 +33,9 @@ class Harness extends FakeCluster {
   isDiskLow = false;
   readonly retained = new HostedMachine<RetainedChange, RetainedStateMachine>(
     (context, clock) =>
-      new RetainedStateMachine(context, clock, DEFAULT_RETAINED_LIMITS, { lacksSpace: () => this.isDiskLow }),
+      new RetainedStateMachine(context, clock, DEFAULT_RETAINED_LIMITS, {
+        lacksSpace: () => this.isDiskLow,
+      }),
   );
   readonly denied = new Set<string>();
   readonly dropped: number[] = [];
