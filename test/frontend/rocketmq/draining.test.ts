@@ -81,7 +81,9 @@ test('draining is bounded, and the successor waits for a client that is idle', a
   await first.stopped;
   assert.equal(ended, [{ connections: 1, isEarly: false }]);
   await cluster.start(1);
-  await cluster.settle();
+  await waitFor('node 1', async () => (await fetch(`${cluster.urls[0]}/readyz`)).ok);
+  // Until every node has applied its registration.
+  await cluster.clock.advance(2_000);
   const second = await beginStop(successor);
   assert.equal(begun, [2, 0]);
   assert.is((await routeOf(open(addressOf(successor))))[0], addressOf(1), 'the restarted node');
