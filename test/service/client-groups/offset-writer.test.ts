@@ -1,7 +1,7 @@
 /** The background write of offsets, against a coordinator that is unavailable. */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Clock } from '#src/base/clock.js';
+import type { TimerClock } from '#src/base/clock.js';
 import { LograftError } from '#src/base/errors.js';
 import type { CoordinatorClient } from '#src/service/client-groups/coordinator-client.js';
 import { type AcceptedOffset, OffsetWriter } from '#src/service/client-groups/offset-writer.js';
@@ -18,7 +18,7 @@ test('a background write that times out is repeated, and is no unexpected error'
     },
   };
   const writer = new OffsetWriter(
-    clock as unknown as Clock,
+    clock as unknown as TimerClock,
     coordinators as unknown as CoordinatorClient,
   );
   writer.add('group', { topic: 't', partition: 0, offset: 5 } as AcceptedOffset);
