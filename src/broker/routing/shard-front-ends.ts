@@ -45,6 +45,7 @@ export class ShardFrontEnds {
   readonly #negotiatingTls = new Set<string>();
   readonly #handshakes: ClientHandshakes | undefined;
   readonly #warnOfHandshake: Warn;
+  #successors: readonly NodeId[] | null = null;
 
   constructor(frontEnds: readonly FrontEnd[], options: Options) {
     this.#options = options;
@@ -72,7 +73,12 @@ export class ShardFrontEnds {
     };
     for (const { protocol, loadShard, isPreloaded, negotiatesTls } of frontEnds) {
       if (negotiatesTls) this.#negotiatingTls.add(protocol);
-      const create = async () => new (await loadShard())(host);
+      const create = async () => {
+        const frontEnd = new (await loadShard())(host);
+        // Its first client must not be told to stay on a node that is draining.
+        if (this.#successors !== null) frontEnd.drain?.(this.#successors);
+        return frontEnd;
+      };
       const slot = new FrontEndSlot({ protocol, connectionsMax, clock, logger, create });
       this.#slots.set(protocol, slot);
       if (isPreloaded) slot.load();
@@ -160,6 +166,7 @@ export class ShardFrontEnds {
 
   /** Returns the connections that still depend on this node. */
   drain(successors: readonly NodeId[]): number {
+    this.#successors = successors;
     let count = 0;
     for (const { frontEnd } of this.#slots.values()) {
       this.#tasks.run(() => {
