@@ -16,6 +16,8 @@ const CONSUMED_TOPIC = 'txn-1';
 const VERSIONS = [1, 2, 1, 2] as const;
 /** Shorter than the longest faults, so that timeouts race with commits. */
 const TRANSACTION_TIMEOUT_MS = 4_000;
+/** A producer doubles its timeout when it expires, or on a slow machine it would never commit. */
+const TRANSACTION_TIMEOUT_MS_MAX = 16_000;
 const STABLE_WITHIN_MS = 30_000;
 const PAUSE_MS = 50;
 /** What a producer may hear after its transaction timed out. Other errors end the run. */
@@ -103,6 +105,7 @@ class Producer {
   readonly #checker: TransactionChecker;
   /** Of the latest transaction. */
   #number = -1;
+  #timeoutMs = TRANSACTION_TIMEOUT_MS;
 
   constructor(client: RetryingClient, id: string, version: 1 | 2, checker: TransactionChecker) {
     this.#client = client;
@@ -112,18 +115,21 @@ class Producer {
   }
 
   async init(): Promise<void> {
-    const error = await this.#client.retry(() => this.#requests.init(TRANSACTION_TIMEOUT_MS));
+    const error = await this.#client.retry(() => this.#requests.init(this.#timeoutMs));
     if (error !== 'NONE') throw new Error(`InitProducerId of ${this.#id}: ${error}`);
   }
 
   /** Returns whether it committed. */
   async transact(random: Prng): Promise<boolean> {
-    const isAbandoned = !(await this.begin()) || random.chance(0.05);
+    const hasBegun = await this.begin();
+    const isAbandoned = !hasBegun || random.chance(0.05);
     const name = transactionName(this.#id, this.#number);
     await sleep(random.int(0, 2 * PAUSE_MS));
     const isCommit = !isAbandoned && random.chance(0.7);
     this.#checker.enter(name, isCommit ? 'committing' : 'aborted');
     const hasEnded = !isAbandoned && (await this.#succeeds(() => this.#requests.end(isCommit)));
+    const doubledMs = Math.min(2 * this.#timeoutMs, TRANSACTION_TIMEOUT_MS_MAX);
+    if (!hasEnded) this.#timeoutMs = hasBegun && isAbandoned ? TRANSACTION_TIMEOUT_MS : doubledMs;
     if (!hasEnded) await this.init();
     else if (isCommit) this.#checker.enter(name, 'committed');
     // Not always: it waits for the marker, which the next transaction should race with.
