@@ -107,6 +107,8 @@ export class WildcardTrie<Value> {
       const nextKeys = starts.map((start) => keys[start]);
       budget.left -= NODE_STEPS + starts.length * WORD_STEPS;
       for (const key of starts.length === 1 ? nextKeys : new Set(nextKeys)) {
+        // After a `#`, each of thousands of children costs a pass over the name.
+        if (budget.left < leftMin) return false;
         if (key !== '#' && key !== this.#anyWord) visit(key);
       }
     }

@@ -89,4 +89,13 @@ test('the keys of long texts are distinct, and short enough for V8 to hash', () 
   assert.equal([...map.keys()], ['short', `${long}3`]);
 });
 
+test('a match stops at its budget among the many children of one node', () => {
+  const trie = new WildcardTrie<number>('.', '*');
+  const words = Array.from({ length: 2_000 }, (_, i) => String(i));
+  for (const [i, word] of words.entries()) trie.add(`#.${word}`, i);
+  const budget = { left: 100_000 };
+  assert.is(trie.match([words.join('.')], budget, 0), null);
+  assert.ok(budget.left > -10_000, `${-budget.left} steps beyond the budget`);
+});
+
 test.run();
