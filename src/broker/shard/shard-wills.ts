@@ -2,7 +2,7 @@
 import { LograftError } from '../../base/errors.js';
 import type { Listener } from '../../config/listeners.js';
 import { FEATURE_LEVEL_WILL_ORDERING } from '../../control/image/records.js';
-import { nameOfKey, PUBSUB_TOPIC } from '../../delivery/filter/topic-patterns.js';
+import { nameOfKey } from '../../delivery/filter/topic-patterns.js';
 import { decodeBody } from '../../delivery/half/half-records.js';
 import type { PendingWill } from '../../delivery/mqtt/session-records.js';
 import type { WillPorts } from '../../delivery/mqtt/will-publisher.js';
@@ -62,7 +62,8 @@ export class ShardWills implements WillPorts {
   }
 
   recordOf(will: PendingWill) {
-    const { topicId, createdAt } = this.#backend.image().topics.get(PUBSUB_TOPIC) ?? NO_LOG;
+    const { name } = pubsubOf(this.#backend).log;
+    const { topicId, createdAt } = this.#backend.image().topics.get(name) ?? NO_LOG;
     const record = decodeBody(Buffer.from(will.body, 'base64'));
     const records = [heldRecord({ topicId, partition: 0, createdAt }, record, 0, 0)];
     return { ...decodeBody(encodeBatch({ records }, recordChecksum)), offset: will.sessionEpoch };

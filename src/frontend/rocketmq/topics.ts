@@ -4,6 +4,7 @@ import { isInternalTopic, type PartitionKey } from '../../base/partition-key.js'
 import { printable } from '../../base/printable.js';
 import type { TopicImage } from '../../control/image/image.js';
 import { partitionNumber } from '../../control/image/partition-numbers.js';
+import { isBrokerTopic } from '../../control/image/reserved-names.js';
 import { RETRY_PREFIX, topicNameOf } from '../../service/access/rocketmq-names.js';
 import { throwIfRefused } from '../../service/queues/queue-error.js';
 import type { ShardService } from '../../service/service.js';
@@ -14,6 +15,8 @@ export const CONTROL_TIMEOUT_MS = 5_000;
 const NAME_CHARS_SHOWN = 260;
 /** RocketMQ's limit is a body of 4 MiB, without properties. */
 const TOPIC_CONFIGS = { 'max.message.bytes': String(5 << 20) };
+/** A retry or dead-letter topic is refused if it inherits compaction from the broker. */
+const GROUP_TOPIC_CONFIGS = { ...TOPIC_CONFIGS, 'cleanup.policy': 'delete' };
 
 /** A partition, with the name that the client gave its topic. */
 export type Queue = PartitionKey & {
@@ -56,7 +59,8 @@ export async function createTopic(
 ): Promise<TopicImage> {
   const topicName = mustTopicName(name);
   const layout = { partitions, replicationFactor: -1, assignments: null };
-  const topics = [{ name: topicName, ...layout, configs: TOPIC_CONFIGS }];
+  const configs = isBrokerTopic(topicName) ? GROUP_TOPIC_CONFIGS : TOPIC_CONFIGS;
+  const topics = [{ name: topicName, ...layout, configs }];
   const operation = { kind: 'createTopics', topics, isValidateOnly: false } as const;
   const { value: outcomes } = await service.control(operation, CONTROL_TIMEOUT_MS);
   for (const outcome of outcomes) {

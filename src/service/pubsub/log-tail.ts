@@ -11,6 +11,7 @@
 import { LograftError } from '../../base/errors.js';
 import type { Offset, TopicId } from '../../base/units.js';
 import { BYTES_PER_STEP, TURN_STEPS, type WorkBudget } from '../../base/work-budget.js';
+import { sharedLogName } from '../../control/image/reserved-names.js';
 import { PatternTrie } from '../../delivery/filter/pattern-trie.js';
 import { matchesPattern } from '../../delivery/filter/topic-patterns.js';
 import type { Warn } from '../../observability/rate-limited-warning.js';
@@ -113,7 +114,11 @@ export class LogTail {
     let inRangeAtMs = backend.clock.monotonicMs();
     let isWoken = false;
     while (!this.#isClosed) {
-      if (!backend.image().topicsById.has(this.topicId)) return this.#fail('deleted');
+      const image = backend.image();
+      const topic = image.topicsById.get(this.topicId);
+      if (topic === undefined) return this.#fail('deleted');
+      // The topic has become unsuitable, and publishers write to the spare log.
+      if (topic.name !== sharedLogName(image)) return this.#fail('replaced');
       const page = await this.#pages.read(this.#offset);
       if (page === null) continue;
       if (page.isOutOfRange && page.nextOffset <= this.#offset) {

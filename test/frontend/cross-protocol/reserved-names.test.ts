@@ -3,9 +3,11 @@ import { connect as connectAmqp } from 'amqplib';
 import { Kafka, logLevel } from 'kafkajs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { REQUEST, RESPONSE } from '#src/frontend/rocketmq/codec/codes.js';
 import { startCluster, type TestCluster } from '#src/testing/start-cluster.js';
 import { RawClient as MqttClient } from '../mqtt/raw-client.js';
 import { refusal } from '../openwire/raw-client.js';
+import { RawClient as RocketMqClient } from '../rocketmq/raw-client.js';
 import { RawClient as StompClient } from '../stomp/raw-client.js';
 import { post } from './protocols.js';
 
@@ -85,12 +87,49 @@ for (const layout of [{ numPartitions: 3 }, { configEntries: COMPACT }]) {
   });
 }
 
+test('a will goes to the spare log, and not to the topic named pubsub', async () => {
+  await createTopic('pubsub', { numPartitions: 3 });
+  const watcher = await new MqttClient(addressOf('mqtt')).connect();
+  await watcher.subscribe('state');
+  const will = { topic: 'state', payload: Buffer.from('offline'), qos: 1 as const };
+  (await new MqttClient(addressOf('mqtt')).connect({ clientId: 'd', will })).socket.destroy();
+  const device = await new MqttClient(addressOf('mqtt')).connect({ clientId: 'd' });
+  assert.is(await device.publish('state', 'online'), 0);
+  assert.equal(await watcher.texts(1), ['offline']);
+  assert.equal(await watcher.texts(1), ['online']);
+  const ends = await withAdmin((admin) => admin.fetchTopicOffsets('pubsub'));
+  assert.equal(
+    ends.map(({ high }) => high),
+    ['0', '0', '0'],
+  );
+});
+
+test('a RocketMQ group gets its retry topic where topics are compacted by default', async () => {
+  await cluster.close();
+  cluster = await startCluster({ nodes: 1, settings: { 'log.cleanup.policy': 'compact' } });
+  const client = new RocketMqClient(addressOf('rocketmq'));
+  const { code } = await client.call(REQUEST.SEND_V2, client.sendFields('%RETRY%g'));
+  await client.close();
+  assert.is(code, RESPONSE.SUCCESS);
+});
+
 test('the log in use cannot be given more partitions', async () => {
   await assertTopicsWork('before');
   const topicPartitions = [{ topic: 'pubsub', count: 2 }];
   const growth = withAdmin((admin) => admin.createPartitions({ topicPartitions }));
   assert.is.not(await refusal(growth), 'accepted');
   await assertTopicsWork('after');
+});
+
+test('a subscriber is told when its log is replaced by the spare one', async () => {
+  await createTopic('pubsub');
+  const client = await stomp();
+  await client.must('SUBSCRIBE', { id: 's', destination: '/topic/news' });
+  const topicPartitions = [{ topic: 'pubsub', count: 2 }];
+  await withAdmin((admin) => admin.createPartitions({ topicPartitions }));
+  await cluster.clock.advance(5_000);
+  assert.match(await client.fatalError(), 'log was replaced');
+  await assertTopicsWork('news');
 });
 
 test('topics with similar or reserved names disable nothing', async () => {
