@@ -59,6 +59,24 @@ test('an invalid publish closes its channel', async () => {
   }
 });
 
+test('a message that is too costly to route closes only its channel', async () => {
+  const connection = await amqp.connect();
+  const channel = await connection.createConfirmChannel();
+  await channel.assertExchange('costly', 'topic');
+  await channel.assertQueue('costly');
+  for (let i = 0; i < 12; i++) {
+    await channel.bindQueue('costly', 'costly', `${'*.'.repeat(i)}${'#.a.'.repeat(55)}#`);
+  }
+  const key = `${'a.'.repeat(125)}a`;
+  const closed = closeOf(channel);
+  assert.not(await publish(channel, 'costly', key, 'refused', { CC: new Array(250).fill(key) }));
+  assert.is((await closed).code, 406);
+  assert.match((await closed).text, 'routing the message takes too much work');
+  const next = await connection.createConfirmChannel();
+  assert.ok(await publish(next, 'costly', key, 'routed'));
+  assert.equal(await bodiesOf(next, 'costly'), ['routed']);
+});
+
 test('CC and BCC add queues, which each get one copy', async () => {
   const channel = await amqp.channel(1);
   for (const name of ['to', 'cc', 'bcc']) await channel.assertQueue(name);
