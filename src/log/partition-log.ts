@@ -89,6 +89,8 @@ export type PartitionLogOptions = {
   readonly isLate?: boolean | undefined;
   /** The scrubber found corruption at this offset; recovery verifies everything from there. */
   readonly suspectFrom?: Offset | undefined;
+  /** The log has failed in this process, so a sync may have dropped pages. */
+  readonly hasFailed?: boolean | undefined;
   /** Called when a corrupt index is rebuilt while the log is open. */
   readonly onIndexRebuilt?: (path: string) => void;
   /** Shared by a shard's logs, so that one limit on open files covers them all. */

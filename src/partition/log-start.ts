@@ -3,6 +3,7 @@
  * committed control entry, so it never decreases, even after a failover. Runs on the shard thread.
  */
 import { LograftError } from '../base/errors.js';
+import { isCausedByNoSpace } from '../base/resource-exhaustion.js';
 import type { MonotonicMs, Offset } from '../base/units.js';
 import type { PartitionLog } from '../log/partition-log.js';
 import type { Replica } from '../replication/replica.js';
@@ -76,6 +77,8 @@ export class LogStart {
       this.#o.log.setLogStart(offset);
     } catch (error) {
       if (error instanceof LograftError && error.code === 'STORAGE_FULL') return;
+      // The log or its WAL has failed, but recovers once there is space.
+      if (isCausedByNoSpace(error)) return;
       throw error;
     }
     this.#due = null;

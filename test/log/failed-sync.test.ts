@@ -3,7 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Prng } from '#src/base/prng.js';
 import { MemoryDisk } from '#src/testing/memory-disk.js';
-import { Bench } from './support.js';
+import { Bench, HandClock } from './support.js';
 
 const prng = new Prng(1);
 
@@ -63,6 +63,25 @@ test('a sync concurrent with a failed one fails too', () => {
   disk.drain();
   assert.equal(outcomes, ['failed', 'failed']);
   assert.is(bench.log.synced.offset, 1);
+});
+
+test('a cached log that is reopened writes its sealed segments again', () => {
+  const [disk, clock] = [new MemoryDisk(), new HandClock()];
+  const config = { durability: 'cached', segmentBytes: 600 } as const;
+  const bench = new Bench(disk).open({ config, clock });
+  bench.startEpoch(1);
+  for (let i = 0; i < 9; i++) bench.append({ valueBytes: 100 });
+  assert.is(sync(bench), null);
+  disk.failSync = /\.log$/;
+  clock.nowMs += 10_000;
+  bench.log.checkpoint();
+  disk.drain();
+  assert.ok(bench.log.failure);
+  disk.failSync = null;
+  bench.log.closeAbruptly();
+  bench.openLog({ config, hasFailed: true }).closeCleanly();
+  disk.crash('none', prng);
+  assert.is(bench.open({ config }).log.logEnd.offset, 9);
 });
 
 test.run();

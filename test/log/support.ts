@@ -58,6 +58,7 @@ export type OpenOptions = {
   readonly topicId?: string;
   readonly clock?: Clock;
   readonly suspectFrom?: number | undefined;
+  readonly hasFailed?: boolean;
   /** Of the log's shard, whose turns a test begins itself. */
   readonly files?: FileCache;
   /** With a batch log, which is drained first, as the broker does. */
@@ -110,6 +111,7 @@ export class Bench {
       isCleanStop: options.isCleanStop ?? false,
       isPageCacheLost: options.isPageCacheLost ?? false,
       suspectFrom: options.suspectFrom,
+      hasFailed: options.hasFailed,
       onIndexRebuilt: (path) => this.rebuilt.push(path),
     });
     return this;

@@ -90,6 +90,7 @@ export type RecoveryOptions = {
   readonly areBatchesLost?: boolean | undefined;
   readonly suspectFrom?: Offset | undefined;
   readonly isLate?: boolean | undefined;
+  readonly hasFailed?: boolean | undefined;
 };
 
 export type RecoveredReplica = {
@@ -339,13 +340,17 @@ class Repair {
     return [empty];
   }
 
-  /** Not needed after a page cache loss, when the scan has read from the disk itself. */
+  /**
+   * Not needed after a page cache loss, when the scan has read from the disk itself. A `cached` log
+   * needs it only after a failure, and for sealed segments: it does not sync the active one.
+   */
   #rewriteUnsynced(segments: readonly Segment[]): void {
-    const { config, isPageCacheLost } = this.#o;
+    const { config, isPageCacheLost, hasFailed } = this.#o;
     const { isStateLost } = this.#found;
-    if (isPageCacheLost || config.durability !== 'synced') return;
+    const isSynced = config.durability === 'synced';
+    if (isPageCacheLost || (!isSynced && hasFailed !== true)) return;
     const provenTo = isStateLost ? 0 : this.#state.syncedOffset;
-    for (const segment of segments) {
+    for (const segment of isSynced ? segments : segments.slice(0, -1)) {
       if (segment.nextOffset <= provenTo) continue;
       const from = Math.max(provenTo, segment.baseOffset);
       const { filePosition } = segment.boundaryOf(from, config.indexIntervalBytes);

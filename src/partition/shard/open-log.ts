@@ -41,7 +41,7 @@ export function openLog(
 ): { log: PartitionLog; producers: ProducerState } {
   const { disk, wal, batches, clock, logger } = options;
   const { isCleanStop, isPageCacheLost, areBatchesLost } = spec.hasFailed ? PROCESS_CRASH : options;
-  const { group, topic, suspectFrom, isLate } = spec;
+  const { group, topic, suspectFrom, isLate, hasFailed } = spec;
   const { directory, files, repairs } = place;
   const name = { topic, partition: group.partition };
   const onIndexRebuilt = (detail: string): void =>
@@ -58,6 +58,7 @@ export function openLog(
     isPageCacheLost,
     suspectFrom,
     isLate,
+    hasFailed,
     onIndexRebuilt,
     topicId: group.topicId,
     partition: group.partition,

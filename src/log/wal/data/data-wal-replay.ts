@@ -170,11 +170,12 @@ class Replay {
   }
 
   #closeAll(files: Map<string, DiskFile>): void {
-    for (const file of files.values()) {
-      if (files === this.#targets) this.#o.disk.syncNow(file);
-      this.#o.disk.close(file);
+    try {
+      if (files === this.#targets) for (const file of files.values()) this.#o.disk.syncNow(file);
+    } finally {
+      for (const file of files.values()) this.#o.disk.close(file);
+      files.clear();
     }
-    files.clear();
   }
 }
 

@@ -326,7 +326,8 @@ export class Wal {
       this.#syncingTo = Number.NaN;
       if (this.#isClosed) return this.#files.close();
       if (error !== null) this.#fail(error);
-      else {
+      // A concurrent sync may have failed, and this one then succeeds without the lost pages.
+      else if (this.#failure === null) {
         if (generation === this.#generation) this.#syncedTo = Math.max(this.#syncedTo, target);
         this.#awaited.synced(records);
       }

@@ -3,6 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Prng } from '#src/base/prng.js';
 import { segmentPath } from '#src/log/segment/names.js';
+import { replayDataWal } from '#src/log/wal/data/data-wal-replay.js';
 import { MemoryDisk } from '#src/testing/memory-disk.js';
 import { Bench, DIRECTORY, GROUP } from '../../support.js';
 
@@ -89,6 +90,13 @@ test('an interrupted replay can be repeated', () => {
   assert.is(again.drained?.batches, 6);
   assert.is(again.log.logEnd.offset, 6);
   assert.not(again.log.isRecovering);
+});
+
+test('a replay whose sync fails closes its files', () => {
+  const disk = crashed(6);
+  disk.failSync = /\.log$/;
+  assert.throws(() => replayDataWal({ disk, directory: '/data/wal', folderOf: () => DIRECTORY }));
+  assert.is(disk.openFiles, 0);
 });
 
 test('a new run invalidates the previous one', () => {

@@ -4,6 +4,7 @@ import * as assert from 'uvu/assert';
 import { Prng } from '#src/base/prng.js';
 import type { HardState } from '#src/log/log-types.js';
 import { Wal } from '#src/log/wal/state/wal.js';
+import { walPaths } from '#src/log/wal/state/wal-recovery.js';
 import { redistributeWals, walDirectory } from '#src/log/wal/state/wal-shards.js';
 import { type Keep, MemoryDisk } from '#src/testing/memory-disk.js';
 
@@ -143,6 +144,29 @@ test('a failed sync fails every caller, then and later, and is never tried again
   assert.is(disk.counters.syncs, syncs);
   wal.closeAbruptly();
   assert.is(disk.openFiles, 0);
+});
+
+test('recovery spares the durable file if a sync succeeded next to a failed one', () => {
+  const disk = new MemoryDisk();
+  const wal = open(disk);
+  let term = 0;
+  const files = () => walPaths(DIRECTORY).map((path) => Buffer.from(disk.contents(path)));
+  const second = files()[1] as Buffer;
+  // Stops with the first sync of the second file in flight.
+  while (second.equals(files()[1] as Buffer)) {
+    disk.drain();
+    wal.setHardState(group(0), vote(++term));
+    wal.flush(() => {});
+  }
+  disk.failSync = /\.wal$/;
+  assert.throws(() => wal.flushNow());
+  disk.failSync = null;
+  disk.drain();
+  const [durable] = files();
+  wal.recover();
+  assert.ok(durable?.equals(files()[0] as Buffer), 'a torn rewrite would leave no valid file');
+  disk.crash('none', new Prng(1));
+  assert.equal(open(disk).hardState(group(0)), vote(term));
 });
 
 test('votes need no new disk space', () => {
