@@ -55,10 +55,11 @@ export class SpaceRules {
     return { offset, marks: from.marks + length };
   }
 
+  /** A recovering voter may be needed too: it counts again only once it has caught up. */
   #isNeeded(nodeId: NodeId): boolean {
-    const voters = this.#activeVoters();
-    const withSpace = voters.filter((other) => this.#freeBytesOf(other) === Infinity);
-    return voters.includes(nodeId) && withSpace.length < this.#followersNeeded;
+    const isVoter = this.#raft.voters.some((voter) => voter.nodeId === nodeId);
+    const withSpace = this.#activeVoters().filter((other) => this.#freeBytesOf(other) === Infinity);
+    return isVoter && withSpace.length < this.#followersNeeded;
   }
 
   get #followersNeeded(): number {

@@ -33,6 +33,10 @@ export type ClusterOptions = {
   readonly areSparesHeld?: boolean;
   /** What the links say of a node; without it no group goes quiet. */
   readonly isLive?: (nodeId: number) => boolean;
+  /** The free bytes of the nodes that are low on space. */
+  readonly lowDisks?: ReadonlyMap<number, number>;
+  /** A node that has lost its log. */
+  readonly recoveringId?: number;
 };
 
 export class ReplicaCluster {
@@ -64,6 +68,7 @@ export class ReplicaCluster {
         isCleanStop: false,
         isPageCacheLost: false,
       });
+      if (nodeId === options.recoveringId) log.startOver();
       const told: string[] = [];
       const spares = new DelayedAppends({ clock, wantTurn: () => undefined });
       const replica = new Replica({
@@ -86,6 +91,8 @@ export class ReplicaCluster {
         liveness: options.isLive && { isLive: options.isLive, shardAt: () => 0 },
         spares: options.areSparesHeld === true ? spares : undefined,
         snapshots: options.snapshots?.(nodeId),
+        lowDisks: options.lowDisks,
+        holdsClientData: true,
         events: {
           onRole: () => told.push('role'),
           onCommitted: (highWatermark) => told.push(`committed ${highWatermark}`),

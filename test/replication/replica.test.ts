@@ -363,4 +363,17 @@ test('a batch is stamped in place, outside of what its checksum covers', () => {
   assert.ok(bytes.subarray(16).equals(before.subarray(16)));
 });
 
+test('a recovering voter catches up although every disk is low', () => {
+  const lowDisks = new Map([1, 2, 3].map((nodeId) => [nodeId, 1 << 20]));
+  const cluster = new ReplicaCluster(3, { lowDisks, recoveringId: 3 });
+  cluster.lost.add(3);
+  append(cluster.elect(), 'a');
+  cluster.tick(3);
+  cluster.lost.clear();
+  cluster.tick(20);
+  const { replica } = cluster.member(3);
+  assert.is(replica.logEnd.offset, 1);
+  assert.not(replica.isForgetful);
+});
+
 test.run();
