@@ -407,12 +407,14 @@ class Broker implements RunningBroker {
     await this.#shutdown.run(this.#metadata);
     this.#stopTicks();
     const closedCleanly = await this.#shards.requestAll('close', null);
+    const hasMetadataFailed = this.#metadata?.log.failure != null;
     this.#metadata?.close();
     this.#links.close();
     this.#sockets.destroy();
     this.#wal.closeCleanly();
     await this.#metered.shutDown();
-    if (closedCleanly.every((isClean) => isClean === true)) this.#directory.markClean();
+    const areShardsClean = closedCleanly.every((isClean) => isClean === true);
+    if (areShardsClean && !hasMetadataFailed) this.#directory.markClean();
     await this.#shards.close();
     this.#directory.release();
     this.#logger.info({}, 'closed');

@@ -161,6 +161,18 @@ export class ControlPlane {
     this.onCommitted();
   }
 
+  /**
+   * Disconnects a replica that is about to be reopened. The image stays, and may be ahead of the
+   * reopened log, as a snapshot may be at startup.
+   */
+  detach(): void {
+    const active = this.#active;
+    this.#active = null;
+    this.#replica = null;
+    this.#log = null;
+    active?.controller.close(LEADER_NONE);
+  }
+
   get image(): ClusterImage {
     return this.#state.image;
   }

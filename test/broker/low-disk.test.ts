@@ -1,5 +1,6 @@
 /** Low and full disks on an in-process cluster: the headroom, low followers, and healing. */
 import { once } from 'node:events';
+import { createConnection } from 'node:net';
 import { type ChannelModel, type ConfirmChannel, connect } from 'amqplib';
 import { connectAsync } from 'mqtt';
 import { test } from 'uvu';
@@ -139,6 +140,20 @@ test('dead letters wait once they would use the last quarter of the headroom', a
   await until('the dead letters', () => bytesOn(1, 'dead') > 20 * VALUE.length);
 });
 
+test('a scheduled message falls due', async () => {
+  const channel = await openChannel();
+  await channel.assertQueue('q');
+  const direct = { arguments: { 'x-delayed-type': 'direct' } };
+  await channel.assertExchange('later', 'x-delayed-message', direct);
+  await channel.bindQueue('q', 'later', 'q');
+  channel.publish('later', 'q', Buffer.from('due'), { headers: { 'x-delay': 10_000 } });
+  await channel.waitForConfirms();
+  await setFree(FREE_BYTES_MIN / 2);
+  assert.is(await channel.get('q'), false);
+  await until('the move', () => bytesOn(1, 'q') > 0);
+  assert.is(String((await take(channel, 'q', 1))[0]?.content), 'due');
+});
+
 test('a retained message is refused, and a will waits for space', async () => {
   const url = `mqtt://${cluster.brokersOf('mqtt')[0]}`;
   const options = { protocolVersion: 5, reconnectPeriod: 0 } as const;
@@ -176,6 +191,27 @@ test('an open transaction commits its records and offsets', async () => {
   const [stored] = await admin.fetchOffsets({ groupId: 'earlier', topics: ['t'] });
   assert.is(stored?.partitions[0]?.offset, '1');
   await Promise.all([producer, consumer, admin].map((client) => client.disconnect()));
+});
+
+test('a transaction that only acks commits, and frees the queue', async () => {
+  await fillQueue(await openChannel(), 'q');
+  await setFree(FREE_BYTES_MIN - 256 * KiB);
+  const [host, port] = String(cluster.brokersOf('stomp')[0]).split(':');
+  const socket = createConnection({ host, port: Number(port) }).on('error', () => {});
+  let input = '';
+  socket.on('data', (bytes) => (input += bytes));
+  const send = (...lines: string[]) => socket.write(`${lines.join('\n')}\n\n\0`);
+  const ackIds = () => [...input.matchAll(/\nack:(.+)\n/g)].map(([, id]) => id);
+  send('CONNECT', 'accept-version:1.2', 'host:/');
+  send('SUBSCRIBE', 'id:0', 'destination:/queue/q', 'ack:client-individual');
+  await waitFor('the messages', () => ackIds().length === 20);
+  send('BEGIN', 'transaction:a');
+  for (const id of ackIds()) send('ACK', `id:${id}`, 'transaction:a');
+  send('COMMIT', 'transaction:a', 'receipt:committed');
+  await waitFor('the receipt', () => input.includes('RECEIPT\nreceipt-id:committed'));
+  await cluster.clock.advance(30_000);
+  await until('the trim', () => bytesOn(1, 'q') === 0);
+  socket.destroy();
 });
 
 test('a low follower takes no records, follows the log start, and catches up', async () => {
@@ -233,6 +269,57 @@ test('a backlog that does not fit leaves the headroom of a needed follower alone
   cluster.heal();
   await until('node 3 to catch up', () => bytesOn(3) === bytesOn(1));
 });
+
+test('a follower heals if its state WAL had failed when it was to free space', async () => {
+  // The WAL then recovers while its node is still low.
+  await cluster.close();
+  cluster = await Cluster.start({ settings: { 'log.free.bytes.min': 4 * FREE_BYTES_MIN } });
+  await createTopic();
+  await write(9);
+  await until('the copy', () => bytesOn(3) === bytesOn(1));
+  await setFree(2 * FREE_BYTES_MIN, [3]);
+  await write(3);
+  const disk = cluster.diskOf(3);
+  Object.assign(disk, { failSync: /shard-\d+\/\d+\.wal$/, syncErrorCode: 'ENOSPC' });
+  await (await openChannel()).assertQueue('other');
+  await until('the failure', () => disk.counters.failedSyncs > 0);
+  await deleteRecords(6);
+  await cluster.clock.advance(2_000);
+  disk.failSync = null;
+  await cluster.clock.advance(6_000);
+  cluster.heal();
+  await until('node 3 to catch up', () => bytesOn(3) === bytesOn(1));
+  await setFree(FREE_BYTES_MIN / 2, [1, 2]);
+  await until('node 3 to lead', () => cluster.leaderOf('t', 0) === 3);
+  assert.is(await write(), 507);
+});
+
+const FAILING_METADATA_SYNCS = {
+  log: /__cluster_metadata-0\/\d+\.log$/,
+  WAL: /wal\/main\/\d+\.wal$/,
+};
+
+for (const [file, failSync] of Object.entries(FAILING_METADATA_SYNCS)) {
+  test(`all nodes heal after ENOSPC in a sync of their metadata ${file}`, async () => {
+    await createTopic();
+    const disks = cluster.nodeIds.map((nodeId) => cluster.diskOf(nodeId));
+    const channel = await openChannel();
+    for (const disk of disks) Object.assign(disk, { failSync, syncErrorCode: 'ENOSPC' });
+    // A new queue syncs the log, and an election syncs the WAL.
+    channel.assertQueue('meanwhile').catch(() => {});
+    if (file === 'WAL') for (const nodeId of [1, 2]) cluster.cut(nodeId);
+    await cluster.clock.advance(3_000);
+    cluster.heal();
+    await until('two failures', () => disks.filter((d) => d.counters.failedSyncs > 0).length > 1);
+    await cluster.clock.advance(6_000);
+    for (const disk of disks) disk.failSync = null;
+    await cluster.clock.advance(8_000);
+    await cluster.settle();
+    await fillQueue(await openChannel(), 'q');
+    await until('all copies', () => cluster.nodeIds.every((nodeId) => bytesOn(nodeId, 'q') > 0));
+    assert.is(await write(), 200);
+  });
+}
 
 const FAILING_SYNCS = {
   segments: /\/t-0\/\d+\.log$/,

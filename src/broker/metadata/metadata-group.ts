@@ -5,6 +5,7 @@
 import type { Clock } from '../../base/clock.js';
 import { isAmong, METADATA_GROUP, METADATA_TOPIC, type VoterId } from '../../base/partition-key.js';
 import type { Prng } from '../../base/prng.js';
+import { isCausedByNoSpace } from '../../base/resource-exhaustion.js';
 import { randomUuid } from '../../base/uuid.js';
 import { ControlPlane, type ControlEvents } from '../../control/control-plane.js';
 import type { ControlTransport } from '../../control/ports.js';
@@ -26,6 +27,7 @@ import { MetadataReserve } from './metadata-reserve.js';
 import { MetadataScrub } from './metadata-scrub.js';
 import type { Win } from '../monitor/election-timeline.js';
 import type { NodeDirectory } from '../node/node-directory.js';
+import { RecoveryAttempts } from '../node/recovery-attempts.js';
 import { advertisedAddresses } from '../../config/node.js';
 
 const SEGMENT_BYTES_MAX = 16 << 20;
@@ -48,40 +50,34 @@ export type MetadataGroupOptions = {
   readonly events: ControlEvents;
   readonly wantTurn: () => void;
   readonly onElected: (win: Win) => void;
+  /** The replica has failed for another reason than a full disk. */
   readonly onFailed: (error: Error) => void;
 };
 
 export class MetadataGroup {
   readonly control: ControlPlane;
-  readonly replica: Replica;
-  readonly log: PartitionLog;
+  /** Both are replaced after a full disk. */
+  replica: Replica;
+  log: PartitionLog;
+  readonly #options: MetadataGroupOptions;
+  readonly #folder: string;
   readonly #files: FileCache;
   readonly #reserve: MetadataReserve;
-  readonly #scrub: MetadataScrub;
+  readonly #recovery: RecoveryAttempts;
+  #scrub: MetadataScrub;
+  /** The failed log is closed, and its successor is not open yet. */
+  #isReopening = false;
 
   constructor(options: MetadataGroupOptions) {
-    const { config, directory, self, disk, clock, wal, transport, voters, events } = options;
+    const { config, self, disk, clock, transport, events } = options;
     const { settings } = config.cluster;
     const snapshotBytesMax = settings['metadata.log.max.record.bytes.between.snapshots'];
-    // The log is trimmed by whole segments, so one must not exceed the snapshot interval.
-    const segmentBytes = Math.min(SEGMENT_BYTES_MAX, snapshotBytesMax);
     const folder = `${config.nodeDir}/${METADATA_TOPIC}-${METADATA_GROUP.partition}`;
+    this.#options = options;
+    this.#folder = folder;
     this.#files = new FileCache(disk, clock);
     this.#files.beginTurn();
-    this.log = PartitionLog.open({
-      disk,
-      wal,
-      clock,
-      files: this.#files,
-      directory: folder,
-      ...METADATA_GROUP,
-      config: logConfigOf(METADATA_TOPIC, { 'segment.bytes': String(segmentBytes) }),
-      // Always scan: the log is short, and the controller must not act on corrupt metadata.
-      isCleanStop: false,
-      isPageCacheLost: directory.isPageCacheLost,
-      isLate: !isAmong(voters, self),
-    });
-    this.#reportFindings(options);
+    this.log = this.#openLog();
     protectVerifiers(folder, options);
     this.#reserve = new MetadataReserve(disk, folder);
     this.control = new ControlPlane({
@@ -111,16 +107,75 @@ export class MetadataGroup {
       soon: queueMicrotask,
     });
     this.#maybeStartOver(options);
-    this.#scrub = new MetadataScrub({
-      clock,
-      disk,
-      log: this.log,
-      control: this.control,
-      repairs: options.repairs,
-      intervalMs: settings['log.scrub.interval.ms'],
-    });
+    this.#scrub = this.#createScrub();
     this.replica = this.#createReplica(options);
+    this.#recovery = new RecoveryAttempts({
+      logger: options.logger,
+      freeBytes: () => disk.freeBytes(folder),
+      hasFailed: () =>
+        this.#isReopening || [this.log.failure, this.replica.failure].some(isCausedByNoSpace),
+      recover: () => this.#reopen(),
+    });
     options.wantTurn();
+  }
+
+  #openLog(): PartitionLog {
+    const { config, directory, self, disk, clock, wal, voters } = this.#options;
+    const { settings } = config.cluster;
+    const snapshotBytesMax = settings['metadata.log.max.record.bytes.between.snapshots'];
+    // The log is trimmed by whole segments, so one must not exceed the snapshot interval.
+    const segmentBytes = Math.min(SEGMENT_BYTES_MAX, snapshotBytesMax);
+    const log = PartitionLog.open({
+      disk,
+      wal,
+      clock,
+      files: this.#files,
+      directory: this.#folder,
+      ...METADATA_GROUP,
+      config: logConfigOf(METADATA_TOPIC, { 'segment.bytes': String(segmentBytes) }),
+      // Always scan: the log is short, and the controller must not act on corrupt metadata.
+      isCleanStop: false,
+      isPageCacheLost: directory.isPageCacheLost && !this.#isReopening,
+      isLate: !isAmong(voters, self),
+    });
+    reportFindings(log, this.#options);
+    return log;
+  }
+
+  /** After a full disk, takes the steps of a restart for the WAL, the log and the replica. */
+  #reopen(): void {
+    const { disk, wal, logger, wantTurn } = this.#options;
+    this.#isReopening = true;
+    this.control.detach();
+    this.replica.close();
+    this.log.closeAbruptly();
+    if (wal.failure !== null) wal.recover();
+    wal.flushNow();
+    this.log = this.#openLog();
+    this.#isReopening = false;
+    this.#scrub = this.#createScrub();
+    this.replica = this.#createReplica(this.#options);
+    logger.warn({}, 'reopened the metadata log, which had failed on a full disk');
+    try {
+      this.start(disk);
+    } catch (error) {
+      // As at startup, metadata that cannot be applied stops the node.
+      this.#options.onFailed(error as Error);
+    }
+    wantTurn();
+  }
+
+  #onFailed(error: Error): void {
+    const { logger, onFailed } = this.#options;
+    if (!isCausedByNoSpace(error)) return onFailed(error);
+    logger.error({ error: error.message }, 'the metadata log is stopped until there is space');
+  }
+
+  #createScrub(): MetadataScrub {
+    const { config, clock, disk, repairs } = this.#options;
+    const intervalMs = config.cluster.settings['log.scrub.interval.ms'];
+    const { log, control } = this;
+    return new MetadataScrub({ clock, disk, log, control, repairs, intervalMs });
   }
 
   #createReplica(options: MetadataGroupOptions): Replica {
@@ -145,7 +200,7 @@ export class MetadataGroup {
         onTruncated: () => {},
         onReset: () => {},
         onControlEntryCommitted: () => this.control.onCommitted(),
-        onFailed: options.onFailed,
+        onFailed: (error) => this.#onFailed(error),
         onDirty: options.wantTurn,
         onEvent: (event) => {
           options.logger.info({ ...event }, 'metadata raft');
@@ -155,14 +210,6 @@ export class MetadataGroup {
         },
       },
     });
-  }
-
-  #reportFindings({ logger, repairs }: MetadataGroupOptions): void {
-    const { findings, isRecovering: isForgetful } = this.log;
-    for (const finding of findings) logger.warn({ ...finding }, 'metadata log recovered');
-    // A new member's empty log is recovering too, but nothing was corrupt.
-    if (!isForgetful || findings.length === 0) return;
-    repairs.record({ what: 'metadata', detail: findings.map(({ kind }) => kind).join(', ') });
   }
 
   /**
@@ -193,6 +240,7 @@ export class MetadataGroup {
     this.control.tick();
     this.#reserve.tick();
     this.#scrub.tick();
+    this.#recovery.tick(this.#options.clock.monotonicMs());
   }
 
   close(): void {
@@ -200,6 +248,14 @@ export class MetadataGroup {
     this.replica.close();
     this.log.closeCleanly();
   }
+}
+
+function reportFindings(log: PartitionLog, { logger, repairs }: MetadataGroupOptions): void {
+  const { findings, isRecovering } = log;
+  for (const finding of findings) logger.warn({ ...finding }, 'metadata log recovered');
+  // A new member's empty log is recovering too, but nothing was corrupt.
+  if (!isRecovering || findings.length === 0) return;
+  repairs.record({ what: 'metadata', detail: findings.map(({ kind }) => kind).join(', ') });
 }
 
 /** Some file systems have no permissions, which must not stop the node. */

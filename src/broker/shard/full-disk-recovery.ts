@@ -9,13 +9,13 @@ import type { PartitionKey } from '../../base/partition-key.js';
 import { isCausedByNoSpace } from '../../base/resource-exhaustion.js';
 import type { MonotonicMs } from '../../base/units.js';
 import type { Disk } from '../../log/disk/disk.js';
-import { asStorageError } from '../../log/disk/storage-error.js';
 import type { DataWal } from '../../log/wal/data/data-wal.js';
 import { replayDataWal } from '../../log/wal/data/data-wal-replay.js';
 import type { Wal } from '../../log/wal/state/wal.js';
 import type { Logger } from '../../observability/logger.js';
 import type { Partition } from '../../partition/partition.js';
 import type { Shard } from '../../partition/shard/shard.js';
+import { RecoveryAttempts } from '../node/recovery-attempts.js';
 import type { LocalReplicas } from './local-replicas.js';
 import type { ReplicaReconciler } from './replica-reconciler.js';
 
@@ -29,34 +29,25 @@ export type FullDiskRecoveryOptions = {
   readonly logger: Logger;
 };
 
-const CHECK_MS = 1_000;
-/** An attempt blocks the shard, so one that has failed is not repeated at once. */
-const RETRY_MS = 5_000;
-const FREE_BYTES_MIN = 1 << 20;
-
 export class FullDiskRecovery {
   readonly #options: FullDiskRecoveryOptions;
-  #nextCheckMs: MonotonicMs = 0;
+  readonly #attempts: RecoveryAttempts;
 
   constructor(options: FullDiskRecoveryOptions) {
+    const { disk, wal, dataWal, logger } = options;
     this.#options = options;
+    this.#attempts = new RecoveryAttempts({
+      logger,
+      freeBytes: () => disk.freeBytes(wal.directory),
+      hasFailed: () =>
+        [wal.failure, dataWal.failure].some(isCausedByNoSpace) ||
+        this.#failedPartitions().length > 0,
+      recover: () => this.#recover(),
+    });
   }
 
   tick(nowMs: MonotonicMs): void {
-    if (nowMs < this.#nextCheckMs) return;
-    this.#nextCheckMs = nowMs + CHECK_MS;
-    const { disk, wal, dataWal, logger } = this.#options;
-    const hasWalFailed = isCausedByNoSpace(wal.failure) || isCausedByNoSpace(dataWal.failure);
-    if (!hasWalFailed && this.#failedPartitions().length === 0) return;
-    if (disk.freeBytes(wal.directory) < FREE_BYTES_MIN) return;
-    try {
-      this.#recover();
-    } catch (error) {
-      const failure = asStorageError(error, 'recover');
-      if (!(failure instanceof LograftError)) throw error;
-      logger.error({ error: failure.message }, 'cannot recover from a full disk yet');
-      this.#nextCheckMs = nowMs + RETRY_MS;
-    }
+    this.#attempts.tick(nowMs);
   }
 
   #failedPartitions(): Partition[] {
