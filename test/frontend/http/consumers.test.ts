@@ -278,7 +278,7 @@ test('topic_pattern matches whole names and picks up new topics', async () => {
     [{}, 422, /topics or topic_pattern/],
     [{ topic_pattern: '*' }, 422, /RE2 syntax/],
     [{ topic_pattern: '(?!a).*' }, 422, /lookaround/],
-    [{ topic_pattern: '((a{999}){999}){999}' }, 422, /repeat/],
+    [{ topic_pattern: '((a{999}){999}){999}' }, 422, /repetition counts/],
     [{ topic_pattern: 'a{999}b{999}c{999}' }, 422, /too complex/],
     [{ topic_pattern: 'a'.repeat(1_001) }, 422, /1000/],
     [{ topic_pattern: 'a', topics: ['plain'] }, 40903, /not both/],
