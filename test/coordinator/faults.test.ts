@@ -21,6 +21,10 @@ test.before(async () => {
 test.after.each(() => unpatch());
 test.after(() => cluster.close());
 
+function eventually(what: string, condition: () => Promise<unknown>): Promise<unknown> {
+  return waitFor(what, condition, { timeoutMs: 60_000 });
+}
+
 function patch<T extends object, K extends keyof T>(target: T, name: K, replacement: T[K]): void {
   const original = target[name];
   target[name] = replacement;
@@ -41,7 +45,7 @@ async function post(route: string, body: object) {
 }
 
 async function receive(queue: string): Promise<void> {
-  await waitFor(`a message of ${queue}`, async () => {
+  await eventually(`a message of ${queue}`, async () => {
     const [message] = (await post(`/${queue}/receive`, { wait: '1s' })).messages ?? [];
     return message && (await post(`/${queue}/ack`, { receipt: message.receipt }));
   });
@@ -80,8 +84,10 @@ test('a subscription that throws again is suspended alone, and keeps its message
     this.state.reset(0);
     throw new Error('injected by a test');
   });
-  const waiting = receive('jobs0');
-  await waitFor('the suspension', async () => (await doctor()).length > 0);
+  const refused = post('/jobs0/receive', {});
+  await eventually('the suspension', async () => (await doctor()).length > 0);
+  await cluster.clock.advance(30_000);
+  assert.equal((await refused).messages ?? [], []);
   assert.equal(await doctor(), [
     'subscription jobs0 of jobs0-0 is suspended: Error: injected by a test',
   ]);
@@ -91,7 +97,7 @@ test('a subscription that throws again is suspended alone, and keeps its message
   assert.ok((await onEachNode('/readyz')).every(({ ok }) => ok));
   unpatch();
   await cluster.clock.advance(61_000);
-  await waiting;
+  await receive('jobs0');
   assert.equal(await doctor(), []);
 });
 
@@ -107,7 +113,7 @@ test('a coordinator that cannot load fails the health check of its leader', asyn
   assert.match((await doctor())[0] ?? '', /cannot load: a record is malformed$/);
   assert.ok((await gauge('lograft_failed_coordinators')) > 0);
   unpatch();
-  await waitFor('recovery', async () => (await onEachNode('/readyz')).every(({ ok }) => ok));
+  await eventually('recovery', async () => (await onEachNode('/readyz')).every(({ ok }) => ok));
   assert.equal(await doctor(), []);
 });
 

@@ -7,7 +7,7 @@ import { METRICS } from '#src/observability/metric-table.js';
 import { missingTool, toolPath } from '../../deploy/files.js';
 import { mustRun } from '../../support/command.js';
 import { testWith } from '../../support/requires.js';
-import { EitherCluster } from '../../support/either-cluster.js';
+import { processTest, EitherCluster } from '../../support/either-cluster.js';
 import { Exposition } from '../../support/exposition.js';
 import { waitFor } from '../../support/wait-for.js';
 
@@ -124,10 +124,15 @@ test('traffic is counted exactly on every front end', async () => {
   assert.is(await sum('lograft_topic_records_out_total', topic), 300 + 3 * 102 + 4);
 });
 
-test('syncs, commits, elections and threads have metrics', async () => {
+processTest('the syncs of a real disk have metrics', async () => {
+  for (const exposition of await scrapeAll()) {
+    assert.ok(exposition.sum('lograft_sync_duration_seconds_count') > 0);
+  }
+});
+
+test('commits, elections and threads have metrics', async () => {
   for (const exposition of await scrapeAll()) {
     const { sum: of } = { sum: (name: string) => exposition.sum(name) };
-    assert.ok(of('lograft_sync_duration_seconds_count') > 0);
     assert.is(of('lograft_replicas') > 0, true);
     assert.is(of('lograft_leaderless_partitions'), 0);
     assert.is(of('kafka_brokers'), 3);
