@@ -52,6 +52,10 @@ export function processTest(name: string, body: () => Promise<void>): void {
   if (isOnProcesses) test(name, body);
 }
 
+export function hasProcesses(): boolean {
+  return isOnProcesses;
+}
+
 export function inProcessTest(name: string, body: () => Promise<void>): void {
   if (!isOnProcesses) test(name, body);
 }

@@ -60,18 +60,6 @@ test.before(async () => {
 });
 test.after(() => nodes.cluster.close());
 
-test("a user's unsuitable topic of the log's name is reported", async () => {
-  const service = nodes.node(1);
-  const layout = { partitions: 2, replicationFactor: 3, assignments: null, configs: {} };
-  const topics = [{ name: 'pubsub', ...layout }];
-  await service.control({ kind: 'createTopics', topics, isValidateOnly: false }, TIMEOUT_MS);
-  await until('the topic', () => service.image().topics.has('pubsub'));
-  const error = await service.pubsub.open().catch((thrown: LograftError) => thrown.message);
-  assert.match(String(error), 'has 2 partitions instead of one');
-  assert.is(await publish(service, 'a', 'x'), 'INVALID_REQUEST');
-  await deleteLog();
-});
-
 test('a subscriber gets what follows its subscription, once, and nothing expired', async () => {
   const service = nodes.node(1);
   assert.is(await publish(service, 'a/b', 'before'), null);
@@ -161,7 +149,17 @@ test('fast, slow and paused subscribers get every message in order across a kill
 
   await deleteLog();
   await until('the subscriber to close', () => paused.errors.length > 0);
-  assert.equal(paused.errors, ['the topic pubsub was deleted']);
+  assert.equal(paused.errors, ['the publish-subscribe log was deleted']);
+});
+
+test("a user's unsuitable topic of the log's name leaves the log to its spare name", async () => {
+  const service = nodes.node(1);
+  const layout = { partitions: 2, replicationFactor: 3, assignments: null, configs: {} };
+  const topics = [{ name: 'pubsub', ...layout }];
+  await service.control({ kind: 'createTopics', topics, isValidateOnly: false }, TIMEOUT_MS);
+  await until('the topic', () => service.image().topics.has('pubsub'));
+  assert.is((await service.pubsub.open()).name, 'lograft-pubsub');
+  assert.is(await publish(service, 'a', 'x'), null);
 });
 
 test.run();

@@ -7,6 +7,7 @@ import * as assert from 'uvu/assert';
 import { authorizeRoutes } from '#src/frontend/http/access/authorize-routes.js';
 import { needs, type Permission } from '#src/frontend/http/access/route-rule.js';
 import { CLUSTER_RESOURCE } from '#src/security/acl/acl-binding.js';
+import { hasProcesses } from '../../../support/either-cluster.js';
 import { Exposition } from '../../../support/exposition.js';
 import { sleep, waitFor } from '../../../support/wait-for.js';
 import {
@@ -175,6 +176,8 @@ async function tryRoute(route: string, permission: Permission | null, via: CallO
   }
   if (NEEDS_MORE.test(route)) assert.is((await call(user)).status, 403, 'partly authorized');
   const allowed = await call(NEEDS_MORE.test(route) ? 'admin' : user);
+  const needsProcesses = route.includes('/cluster/nodes/') || /^(POST|DELETE) .cluster.load/.test(route);
+  if (needsProcesses && !hasProcesses()) return assert.match(allowed.text, 'NOT_LOCAL_CLUSTER');
   // These name no node of the cluster and no valid load, so that it stays as it is.
   if (route.includes('/cluster/nodes/')) return assert.match(allowed.text, 'UNKNOWN_NODE');
   if (route === 'POST /cluster/load') return assert.match(allowed.text, 'seconds');
