@@ -29,7 +29,9 @@ export type ListenerCase = {
 };
 
 function probeOf(socket: Socket, poke: () => void = () => socket.write('\0\0\0\x01\0')): Probe {
-  const probe = { poke, received: '', isClosed: false, close: () => void socket.destroy() };
+  // amqplib stops its heartbeat timers only after an error.
+  const close = () => void socket.destroy(new Error('closed by the test'));
+  const probe = { poke, received: '', isClosed: false, close };
   socket.on('error', () => undefined);
   socket.on('data', (bytes: Buffer) => {
     probe.received += bytes.toString('latin1');
