@@ -58,7 +58,6 @@ import {
   type ProducerState,
   type ProducerVerdict,
 } from './producers/producer-state.js';
-import type { ShardSpace } from './shard/shard-space.js';
 import { appendErrorOf } from './storage-code.js';
 import { LogTransactions } from './transactions/log-transactions.js';
 import { TransactionalWrites } from './transactions/transactional-writes.js';
@@ -85,7 +84,7 @@ export type PartitionOptions = {
   readonly rules: AppendRules;
   readonly minInSync: number;
   /** Without it, the disk counts as having space. */
-  readonly space?: Pick<ShardSpace, 'isLow' | 'moveReserveBytes'> | undefined;
+  readonly space?: { readonly isLow: boolean; readonly moveReserveBytes: number } | undefined;
   readonly limits?: PublishLimits | undefined;
   readonly codecContext: CodecQueueContext;
   readonly verification: VerificationContext;

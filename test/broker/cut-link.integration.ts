@@ -56,7 +56,8 @@ testInNamespaces(
       [1, 3, 2, true],
     ] as const) {
       await network.drop([{ from: a, to: b }, ...(isOneWay ? [] : [{ from: b, to: a }])]);
-      const named = `the link between nodes ${a} and ${b} is cut: their traffic is relayed through node ${via}`;
+      const link = `the link between nodes ${a} and ${b}`;
+      const named = `${link} is cut: their traffic is relayed through node ${via}`;
       await waitFor(named, async () => (await problemsOf(cluster)) === named, PATIENCE);
       await roundTrips(cluster, a, b);
       await roundTrips(cluster, b, a);

@@ -247,7 +247,7 @@ test('a snapshot keeps an open transaction', () => {
   const before = new Map(scene.machine.byId);
   assert.ok(scene.log.logStartOffset > 0);
   scene.failOver();
-  assert.equal(scene.machine.byId, before);
+  assert.equal(new Map(scene.machine.byId), before);
 });
 
 test('invalid timeouts, oversized ids and ids beyond the memory bound are refused', () => {

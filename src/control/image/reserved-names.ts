@@ -10,10 +10,10 @@
  *
  * These and the internal topics are also exempt from the rule that `a.b` collides with `a_b`. Pure.
  */
-import { isInternalTopic, MQTT_SESSIONS_TOPIC, RETAINED_TOPIC } from '../../base/partition-key.js';
-import { DEAD_LETTER_QUEUE } from '../../delivery/activemq-queues.js';
+import { MQTT_SESSIONS_TOPIC, RETAINED_TOPIC } from '../../base/partition-key.js';
 import { PUBSUB_TOPIC, SPARE_PUBSUB_TOPIC } from '../../delivery/filter/topic-patterns.js';
 import type { ClusterImage, TopicImage } from './image.js';
+import { holdsFailedMessages } from './topic-name.js';
 
 type Configs = TopicImage['configs'];
 
@@ -24,7 +24,6 @@ export type IsCompacted = (configs: Configs) => boolean;
 export const SHARED_LOG_BATCH_BYTES_MAX = 18 << 20;
 
 const OWNED_QUEUE_PREFIXES = ['ActiveMQ.ClientId.', 'ActiveMQ.Temp.'];
-const GROUP_TOPIC_PREFIXES = ['rocketmq.retry.', 'rocketmq.dlq.'];
 
 const byOwnConfig: IsCompacted = (configs) =>
   configs['cleanup.policy']?.includes('compact') ?? false;
@@ -66,10 +65,6 @@ export function isOwnedQueueName(name: string): boolean {
   return OWNED_QUEUE_PREFIXES.some((prefix) => name.startsWith(prefix));
 }
 
-export function isBrokerTopic(name: string): boolean {
-  return isInternalTopic(name) || holdsFailedMessages(name);
-}
-
 /**
  * Why a topic may not be created with this layout or changed to it, as the end of a sentence that
  * starts with its name. Null if it may.
@@ -90,10 +85,6 @@ export function reservedTopicProblem(
   if (!isLog || (name === PUBSUB_TOPIC && !isUsedAsLog(image, existing))) return null;
   const problem = sharedLogProblem(partitions, configs, isCompacted);
   return problem && `is the log of MQTT, STOMP and JMS topics, and cannot be one that ${problem}`;
-}
-
-function holdsFailedMessages(name: string): boolean {
-  return name === DEAD_LETTER_QUEUE || GROUP_TOPIC_PREFIXES.some((it) => name.startsWith(it));
 }
 
 function isUsedAsLog(image: ClusterImage, topic: TopicImage | undefined): boolean {

@@ -1,9 +1,10 @@
 /** Kafka's rules for topic names. Pure. */
 import { isInternalTopic } from '../../base/partition-key.js';
+import { DEAD_LETTER_QUEUE } from '../../delivery/activemq-queues.js';
 import type { Refusal } from '../operations.js';
-import { isBrokerTopic } from './reserved-names.js';
 
 const NAME_LENGTH_MAX = 249;
+const GROUP_TOPIC_PREFIXES = ['rocketmq.retry.', 'rocketmq.dlq.'];
 const LEGAL = /^[a-zA-Z0-9._-]+$/;
 
 /** Returns null if the name is valid. */
@@ -48,4 +49,12 @@ function problemOf(name: string): string | null {
   }
   if (name === '__cluster_metadata') return `Topic name is invalid: '${name}' is reserved`;
   return null;
+}
+
+export function isBrokerTopic(name: string): boolean {
+  return isInternalTopic(name) || holdsFailedMessages(name);
+}
+
+export function holdsFailedMessages(name: string): boolean {
+  return name === DEAD_LETTER_QUEUE || GROUP_TOPIC_PREFIXES.some((it) => name.startsWith(it));
 }

@@ -4,7 +4,7 @@ import { isInternalTopic, type PartitionKey } from '../../base/partition-key.js'
 import { printable } from '../../base/printable.js';
 import type { TopicImage } from '../../control/image/image.js';
 import { partitionNumber } from '../../control/image/partition-numbers.js';
-import { isBrokerTopic } from '../../control/image/reserved-names.js';
+import { isBrokerTopic } from '../../control/image/topic-name.js';
 import { RETRY_PREFIX, topicNameOf } from '../../service/access/rocketmq-names.js';
 import { throwIfRefused } from '../../service/queues/queue-error.js';
 import type { ShardService } from '../../service/service.js';

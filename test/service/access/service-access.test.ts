@@ -181,7 +181,7 @@ const GUARDED: readonly (readonly [string, Permission, (bench: Bench) => unknown
 const UNGUARDED = `constructor withPrincipal listGroups listTransactions image isCurrent leaders
   controllerId sent isOnThisShard wasTopicDeleted isLost afterMetadataChange unready isDiskLow
   isLowOnDisk backlogs authenticator ensureOffsetsTopic ensureTransactionsTopic
-  ensurePartitionNumbers`.split(/\s+/);
+  ensurePartitionNumbers turns`.split(/\s+/);
 
 /** Their rules are tested under test/frontend and test/delivery/trace. */
 const ELSEWHERE = 'cluster connections replies routedPublisher security topology trace'.split(' ');

@@ -280,7 +280,11 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'sync-retried-after-error',
     killedBy: { seed: 5 },
     patches: [
-      { in: 'src/testing', find: "return errnoError('EIO', path);", replace: 'return null;' },
+      {
+        in: 'src/testing',
+        find: 'return errnoError(this.syncErrorCode, path);',
+        replace: 'return null;',
+      },
     ],
   },
 

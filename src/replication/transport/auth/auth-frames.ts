@@ -10,7 +10,6 @@
  */
 import { asBuffer } from '../../../base/as-buffer.js';
 import { FRAME_PREFACE, FRAME_REJECTION, type Greeting, MAIN_SHARD } from '../peer-frame.js';
-import type { TunnelRequest } from '../relay/relay-frames.js';
 
 export const NONCE_BYTES = 32;
 const NONCE_START = 19;
@@ -31,6 +30,15 @@ export type Route = Pick<Greeting, 'nodeId' | 'shard' | 'toNode' | 'toShard'> & 
 export type Preface = Route & {
   readonly method: (typeof METHODS)[number];
   readonly nonce: Uint8Array;
+};
+
+/** Its layout is in relay-frames.ts. */
+export type TunnelRequest = {
+  readonly nodeId: number;
+  readonly shard: number;
+  readonly toShard: number;
+  /** If this is the accepting node itself, the request only tests the direct route to it. */
+  readonly target: number;
 };
 
 /** The first frame of a peer connection. */

@@ -19,7 +19,7 @@
 import { createHmac } from 'node:crypto';
 import { asBuffer } from '../../../base/as-buffer.js';
 import type { NodeId } from '../../../base/units.js';
-import { encodeAuthFrame } from '../auth/auth-frames.js';
+import { encodeAuthFrame, type TunnelRequest } from '../auth/auth-frames.js';
 import {
   FRAME_AUTH_STEP,
   FRAME_REACH_QUERY,
@@ -34,14 +34,6 @@ export type Reach = {
   readonly isReply: boolean;
   readonly nodeId: NodeId;
   readonly shard: number;
-};
-
-export type TunnelRequest = {
-  readonly nodeId: NodeId;
-  readonly shard: number;
-  readonly toShard: number;
-  /** If this is the accepting node itself, the request only tests the direct route to it. */
-  readonly target: NodeId;
 };
 
 export function encodeReach({ isReply, nodeId, shard }: Reach): Buffer {

@@ -7,9 +7,10 @@
 import { assert } from '../../../base/assert.js';
 import type { NodeId } from '../../../base/units.js';
 import type { ConnectionId } from '../../../native/sockets.js';
+import type { TunnelRequest } from '../auth/auth-frames.js';
 import type { PeerEndpoint, PeerLinksOptions } from '../link-ports.js';
 import { type DialAddress, linkKey, type PeerLink } from '../peer-link.js';
-import { decodeReach, encodeReach, type TunnelRequest } from './relay-frames.js';
+import { decodeReach, encodeReach } from './relay-frames.js';
 import { PROBE_TICKS } from './route-selector.js';
 import { TunnelDialer } from './tunnel-dialer.js';
 import { TunnelServer } from './tunnel-server.js';

@@ -5,15 +5,10 @@
  */
 import type { NodeId } from '../../../base/units.js';
 import type { ConnectionId, Sockets } from '../../../native/sockets.js';
-import { encodeAuthFrame, NONCE_BYTES } from '../auth/auth-frames.js';
+import { encodeAuthFrame, NONCE_BYTES, type TunnelRequest } from '../auth/auth-frames.js';
 import { FRAME_AUTH_STEP, HELLO_BYTES_MAX, type PeerHello } from '../peer-frame.js';
 import type { DialAddress, PeerLink } from '../peer-link.js';
-import {
-  decodeStep,
-  encodeTunnelRequest,
-  type TunnelRequest,
-  tunnelProof,
-} from './relay-frames.js';
+import { decodeStep, encodeTunnelRequest, tunnelProof } from './relay-frames.js';
 
 export type TunnelDial = {
   /** The link to the node that is dialed. Its key authenticates the request. */

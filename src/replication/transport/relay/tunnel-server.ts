@@ -10,12 +10,12 @@ import { randomBytes, timingSafeEqual } from 'node:crypto';
 import type { NodeId } from '../../../base/units.js';
 import type { ConnectionId, Sockets } from '../../../native/sockets.js';
 import type { Logger } from '../../../observability/logger.js';
-import { encodeAuthFrame, NONCE_BYTES } from '../auth/auth-frames.js';
+import { encodeAuthFrame, NONCE_BYTES, type TunnelRequest } from '../auth/auth-frames.js';
 import { FRAME_AUTH_STEP, HELLO_BYTES_MAX } from '../peer-frame.js';
 import type { DialAddress, PeerLink } from '../peer-link.js';
 import { PendingConnections } from '../pending-connections.js';
 import { tryDetach } from '../try-detach.js';
-import { decodeStep, PROOF_BYTES, type TunnelRequest, tunnelProof } from './relay-frames.js';
+import { decodeStep, PROOF_BYTES, tunnelProof } from './relay-frames.js';
 
 /** Per thread. A relayed link takes three: itself, its RPC channel and its stall channel. */
 export const TUNNELS_MAX = 256;

@@ -6,7 +6,10 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { SocketLayer } from '#src/native/sockets.js';
 import { silentLogger } from '#src/observability/logger.js';
-import { encodeAuthFrame } from '#src/replication/transport/auth/auth-frames.js';
+import {
+  encodeAuthFrame,
+  type TunnelRequest,
+} from '#src/replication/transport/auth/auth-frames.js';
 import { DEFAULT_FAILURE_DETECTOR_TUNING } from '#src/replication/transport/failure-detector.js';
 import { FRAME_AUTH_STEP } from '#src/replication/transport/peer-frame.js';
 import { PeerLink } from '#src/replication/transport/peer-link.js';
@@ -14,7 +17,6 @@ import { VERSION_WITH_RELAYS } from '#src/replication/transport/peer-version.js'
 import {
   decodeTunnelRequest,
   encodeTunnelRequest,
-  type TunnelRequest,
   tunnelProof,
 } from '#src/replication/transport/relay/relay-frames.js';
 import {
