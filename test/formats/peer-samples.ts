@@ -1,4 +1,6 @@
 /** Typed samples of the messages that nodes exchange. */
+import type { DrainingMessage } from '#src/broker/node/client-drain.js';
+import type { DiskSpaceMessage } from '#src/broker/node/disk-space.js';
 import type { Greeting } from '#src/replication/transport/peer-frame.js';
 import type { Refusal } from '#src/replication/transport/peer-frame.js';
 import type { RaftMessage } from '#src/raft/messages.js';
@@ -520,4 +522,10 @@ export const groupCalls: readonly Omit<
     ],
     deleteGroup: [{ groupId: 's82' }, { error: 'UNKNOWN_TOPIC_ID' }],
   },
+];
+
+export const nodeNotices: readonly (DiskSpaceMessage | DrainingMessage)[] = [
+  { kind: 'disk-room', isLow: false },
+  { kind: 'disk-room', isLow: true, freeBytes: 1 },
+  { kind: 'draining', isSuccessor: true },
 ];

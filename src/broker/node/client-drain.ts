@@ -8,9 +8,10 @@ import type { MonotonicMs, NodeId } from '../../base/units.js';
 import type { ControlPlane } from '../../control/control-plane.js';
 import type { Logger } from '../../observability/logger.js';
 import type { PeerLinks } from '../../replication/transport/peer-links.js';
+import { VERSION_WITH_DRAINING } from '../../replication/transport/peer-version.js';
 import type { ShardPool } from '../shard/shard-pool.js';
 
-/** Repeated to every peer while a node drains. Version 0.2.0 ignores it. */
+/** Repeated to every peer while a node drains. */
 export type DrainingMessage = {
   readonly kind: 'draining';
   /** Clients are being pointed to the receiver. */
@@ -25,7 +26,7 @@ export type ClientDrainOptions = {
   readonly self: NodeId;
   readonly clock: TimerClock;
   readonly logger: Logger;
-  readonly links: Pick<PeerLinks, 'linked' | 'sendControl'>;
+  readonly links: Pick<PeerLinks, 'linked' | 'controlVersion' | 'sendControl'>;
   readonly shards: Pick<ShardPool, 'requestAll'>;
   readonly drainMs: number;
   readonly control: () => ControlPlane | null;
@@ -73,6 +74,7 @@ export class ClientDrain {
       if (!this.#isWaiting) logger.info({ connections, msMax: drainMs }, 'draining clients');
       this.#isWaiting = true;
       for (const nodeId of links.linked()) {
+        if (links.controlVersion(nodeId) < VERSION_WITH_DRAINING) continue;
         const isSuccessor = connections > 0 && nodeId === successors[0];
         links.sendControl(nodeId, { kind: 'draining', isSuccessor } satisfies DrainingMessage);
       }

@@ -9,7 +9,7 @@
  *         compaction entries, cleaned offsets and snapshot offers (only at feature level 3);
  *         authentication before the greeting (configured, never negotiated)
  *     6   fixed layouts for appends and their acknowledgements
- *     7   tunnels through a third node; low-disk reports
+ *     7   tunnels through a third node; low-disk reports; the notice that a node drains its clients
  *
  * In a hello, `version` is the lowest version and `versionMax` the highest. Builds that only
  * support version 3 neither read nor write `versionMax`.
@@ -28,6 +28,8 @@ export const VERSION_WITH_FIXED_LAYOUTS = 6;
 export const VERSION_WITH_RELAYS = 7;
 /** From this version on, a node that is low on disk space reports how much it has left. */
 export const VERSION_WITH_FREE_BYTES = 7;
+/** From this version on, a node that drains its clients tells its peers. */
+export const VERSION_WITH_DRAINING = 7;
 
 /**
  * The versions of this build. Raise `lowest` only when upgrades from it are no longer supported.
