@@ -109,7 +109,7 @@ export function makeBrokerPlan(seed: number, profile: BrokerProfile): BrokerPlan
   const isCompacted = profile === 'compaction';
   const nodes = random.pick([3, 3, 4]);
   const faultsUntilMs = random.int(5_000, 14_000);
-  return {
+  return withinGuarantee({
     seed,
     profile,
     nodes,
@@ -132,6 +132,27 @@ export function makeBrokerPlan(seed: number, profile: BrokerProfile): BrokerPlan
       operation: makeOperation(random, profile),
     })).sort((a, b) => a.atMs - b.atMs),
     ...(profile === 'delivery' && { delivery: makeDeliveryPlan(random.fork(), seed) }),
+  });
+}
+
+/**
+ * A power cut that leaves a hole can put a replica into recovery. With another disk wiped, only one
+ * voter would be left, and the partition would wait for an operator (reliability.md, known limits).
+ */
+function withinGuarantee(plan: BrokerPlan): BrokerPlan {
+  if (!plan.faults.some(({ fault }) => fault.kind === 'wipe')) return plan;
+  const withoutHoles = <F extends Fault>(fault: F): F =>
+    'keep' in fault && fault.keep === 'random' ? { ...fault, keep: 'prefix' } : fault;
+  return {
+    ...plan,
+    faults: plan.faults.map(({ atMs, fault }) => ({ atMs, fault: withoutHoles(fault) })),
+    operations: plan.operations.map(({ atMs, operation }) => ({
+      atMs,
+      operation:
+        operation.kind === 'aim'
+          ? { ...operation, fault: withoutHoles(operation.fault) }
+          : operation,
+    })),
   };
 }
 

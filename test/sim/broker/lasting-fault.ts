@@ -9,13 +9,14 @@ import type { ClientContext } from './kafka-client.js';
 import { LivenessProbe } from './liveness-probe.js';
 import type { SimCluster } from './sim-cluster.js';
 import type { StreamNetwork } from './stream-network.js';
-import { sleep, within } from './tasks.js';
+import { sleep } from './tasks.js';
 
 const PAUSES = 6;
 /** Longer than a node's session with the controller, and than a consumer's node waits for one. */
 const CUT_GRACE_MS = 11_000;
 /** Every node has checked its disk and told the others. */
 const LOW_DISK_GRACE_MS = 3_000;
+const PREPARE_MS_MAX = 60_000;
 const PROBE_MS_MAX = 20_000;
 
 type Parts = {
@@ -28,7 +29,7 @@ type Parts = {
 export async function runLastingFault(kind: LastingFault, parts: Parts): Promise<void> {
   const { context, cluster } = parts;
   const probe = new LivenessProbe(context, cluster.nodes);
-  await within(context.world, 'L1', 'preparing the probe', probe.prepare());
+  await probe.prepare(PREPARE_MS_MAX);
   context.world.fault(kind);
   if (kind === 'pause-all') await pauseAll(parts, probe);
   else if (kind === 'lasting-cut') await cutLink(parts, probe);

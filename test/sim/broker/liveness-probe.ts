@@ -24,8 +24,8 @@ export class LivenessProbe {
     this.#probes = nodes.map((node) => new NodeProbe(context, node));
   }
 
-  async prepare(): Promise<void> {
-    await Promise.all(this.#probes.map((probe) => probe.prepare()));
+  prepare(msMax: number): Promise<void> {
+    return this.#within('L1', 'after healing', msMax, (probe) => [probe.prepare()]);
   }
 
   run(when: string, msMax: number): Promise<void> {
@@ -71,8 +71,14 @@ class NodeProbe {
   /** Leaves a backlog, and an undecided half message. */
   async prepare(): Promise<void> {
     const queue = { name: this.#name, partitions: 2, mayExist: true };
-    await this.#client.retry(({ queues }) => queues.create(queue));
-    await this.#client.retry(({ pubsub }) => pubsub.open());
+    await this.#track(
+      'a new queue',
+      this.#client.retry(({ queues }) => queues.create(queue)),
+    );
+    await this.#track(
+      'the shared log',
+      this.#client.retry(({ pubsub }) => pubsub.open()),
+    );
     for (let i = 0; i < BACKLOG; i++) await this.#send(`backlog-${i}`);
     await this.#prepareHalf('backlog');
   }
@@ -209,7 +215,7 @@ class NodeProbe {
     return this.#track(what, repeat());
   }
 
-  async #track(what: string, task: Promise<void>): Promise<void> {
+  async #track(what: string, task: Promise<unknown>): Promise<void> {
     const name = `${what} through node ${this.#nodeId}`;
     this.pending.add(name);
     await task;
