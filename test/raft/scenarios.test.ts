@@ -7,7 +7,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Scenario } from './scenario.js';
 
-const DIRECTORY = new URL('../../../test/raft/scenarios/', import.meta.url);
+const DIRECTORY = new URL('test/raft/scenarios/', import.meta.resolve('lograft/package.json'));
 const isRewriting = process.argv.includes('--rewrite');
 
 /** The whole transcript anew: the same commands, and what they say now. */

@@ -126,7 +126,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'quiescent-ignores-leader-loss',
-    killedBy: { seed: 40 },
+    killedBy: { test: 'test/raft/scenarios.test.ts' },
     isQuick: true,
     patches: [
       { in: 'src/raft', find: 'leader.nodeId !== nodeId', replace: '$& || !this.needsTicks' },
