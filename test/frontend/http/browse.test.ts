@@ -100,8 +100,10 @@ test('pages merge all partitions by time, in both directions', async () => {
     left -= page.scannedOffsets;
     assert.is(page.remainingOffsets, left);
   }
-  const cursor = pages.find(({ records }) => records[0]?.value === 'v69')?.startCursor ?? '';
-  assert.equal(await values('mixed', { cursor, direction: 'forward' }), range(70, 120));
+  // A step that reaches its time limit returns a shorter page.
+  const [first, second] = pages.filter(({ records }) => records.length > 0);
+  const back = { cursor: second?.startCursor ?? '', direction: 'forward' } as const;
+  assert.equal(await values('mixed', back), range(120 - (first?.records.length ?? 0), 120));
 });
 
 test('a search starts at an offset or a time, also inside a compressed batch', async () => {

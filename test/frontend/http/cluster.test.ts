@@ -6,7 +6,7 @@ import type {
   ElectionEvent,
   PartitionPage,
 } from '#src/service/cluster/cluster-types.js';
-import { EitherCluster, inProcessTest } from '../../support/either-cluster.js';
+import { EitherCluster, hasProcesses, inProcessTest } from '../../support/either-cluster.js';
 import { waitFor } from '../../support/wait-for.js';
 import { responseChecker } from './response-schemas.js';
 
@@ -70,7 +70,8 @@ test('any node reports the whole cluster', async () => {
     overview.nodes.reduce((sum, { leaders }) => sum + leaders, 0),
     9,
   );
-  assert.is(overview.local, null);
+  // Only `lograft up` has processes to control.
+  assert.is(overview.local !== null, hasProcesses());
 });
 
 test('rates and latencies cover only recent requests', async () => {
