@@ -37,7 +37,9 @@ void Repair(const Exact& batch, uint8_t mode) {
 void CheckFields(const Exact& batch, const double* fields) {
   double header[kFieldCount];
   CHECK(ReadBatchHeader(batch.data(), batch.size(), header) == BatchFault::kNone);
-  for (int i = 0; i < kFieldCount; i++) CHECK(header[i] == fields[i]);
+  // Only validation reads the records, so the header has no count of those without a key.
+  for (int i = 0; i < kFieldCount; i++) CHECK(i == kFieldKeylessCount || header[i] == fields[i]);
+  CHECK(fields[kFieldKeylessCount] <= std::max(0.0, fields[kFieldRecordCount]));
   CHECK(fields[kFieldSize] <= static_cast<double>(batch.size()));
 }
 
