@@ -176,7 +176,7 @@ async function tryRoute(route: string, permission: Permission | null, via: CallO
   }
   if (NEEDS_MORE.test(route)) assert.is((await call(user)).status, 403, 'partly authorized');
   const allowed = await call(NEEDS_MORE.test(route) ? 'admin' : user);
-  const needsProcesses = route.includes('/cluster/nodes/') || /^(POST|DELETE) .cluster.load/.test(route);
+  const needsProcesses = route.includes('/cluster/nodes/') || route === 'DELETE /cluster/load';
   if (needsProcesses && !hasProcesses()) return assert.match(allowed.text, 'NOT_LOCAL_CLUSTER');
   // These name no node of the cluster and no valid load, so that it stays as it is.
   if (route.includes('/cluster/nodes/')) return assert.match(allowed.text, 'UNKNOWN_NODE');

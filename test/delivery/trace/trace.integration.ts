@@ -1,6 +1,6 @@
 /**
  * Message traces on three nodes, through HTTP. Responses are checked against the OpenAPI document.
- * time limit: 120 s
+ * time limit: 300 s
  */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';

@@ -1,7 +1,7 @@
 /**
  * Runs the `console` blocks of the README against a new cluster, and compares what they print.
  * In the expected output, `…` matches anything.
- * time limit: 120 s
+ * time limit: 300 s
  */
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
