@@ -21,7 +21,13 @@ export const restart: FaultKind = {
     const from = logEnd(cluster, node);
     cluster.signal(node, 'SIGTERM');
     onHit();
-    await waitFor('the node to end', () => stateOf(victim) === 'gone', { everyMs: 5 });
+    // A node with RocketMQ clients drains them for up to 35 s first.
+    await waitFor(
+      'the node to end',
+      () => stateOf(victim) === 'gone',
+      { everyMs: 5 },
+      { timeoutMs: 45_000 },
+    );
     const isPrevious = (cluster.launch?.node(node).main ?? null) !== null;
     const isClosed =
       isPrevious || logLines(cluster, node, from).some(({ msg }) => msg === 'closed');
