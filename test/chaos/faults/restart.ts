@@ -22,12 +22,8 @@ export const restart: FaultKind = {
     cluster.signal(node, 'SIGTERM');
     onHit();
     // A node with RocketMQ clients drains them for up to 35 s first.
-    await waitFor(
-      'the node to end',
-      () => stateOf(victim) === 'gone',
-      { everyMs: 5 },
-      { timeoutMs: 45_000 },
-    );
+    const isGone = (): boolean => stateOf(victim) === 'gone';
+    await waitFor('the node to end', isGone, { everyMs: 5, timeoutMs: 45_000 });
     const isPrevious = (cluster.launch?.node(node).main ?? null) !== null;
     const isClosed =
       isPrevious || logLines(cluster, node, from).some(({ msg }) => msg === 'closed');

@@ -42,7 +42,8 @@ export const upgrade: FaultKind<Upgrade> = {
     const mainBefore = mainOf(victim.pid);
     cluster.signal(node, signal);
     onHit();
-    await waitFor('the node to end', () => stateOf(victim) === 'gone', { everyMs: 5 });
+    const isGone = (): boolean => stateOf(victim) === 'gone';
+    await waitFor('the node to end', isGone, { everyMs: 5, timeoutMs: 45_000 });
     await sleep(holdMs);
     launch.node(node).main = launch.node(node).main === null ? old : null;
     await cluster.startNode(node);
