@@ -150,7 +150,7 @@ test('a gap in what is read makes a run invalid', async () => {
 test('a producer that loses its connection goes on, and the gap is seen', async () => {
   await withBroker({ partitions: 2 }, async (broker) => {
     const bootstrap = [broker.address];
-    const load = { partitions: 2, recordBytes: 50, settleMs: 100 };
+    const load = { partitions: 2, recordBytes: 50, settleMs: 100, answerMsMax: 10_000 };
     const job = { kind: 'failover', topic: TOPIC, bootstrap, ...load };
     const result = await mustGenerate(job, () => broker.dropConnections());
     assert.equal(result.faults, {});

@@ -121,9 +121,13 @@ test('a publish waits beyond its timeout when only its queue lacks space', async
   await setFree(FREE_BYTES_MIN / 2, [3]);
   channel.sendToQueue('t', Buffer.from('waits'));
   await once(connections[0] as ChannelModel, 'blocked');
+  let unblockings = 0;
+  connections[0]?.on('unblocked', () => unblockings++);
   await cluster.clock.advance(35_000);
+  assert.is(unblockings, 0);
   cluster.heal();
-  await Promise.all([channel.waitForConfirms(), once(connections[0] as ChannelModel, 'unblocked')]);
+  await channel.waitForConfirms();
+  await until('the unblocking', () => unblockings === 1);
   assert.ok(bytesOn(3) > 0);
 });
 

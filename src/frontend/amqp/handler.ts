@@ -80,6 +80,7 @@ export type Connection = {
   /** Counts a message that is being stored. Too many of them hold back further publishes. */
   hold(bytes: number): void;
   release(bytes: number): void;
-  /** Blocks the connection because a publish waits for disk space. False once it has closed. */
-  readonly onLowDisk: () => boolean;
+  /** The connection is blocked while one of its publishes waits for disk space. */
+  beginSpaceWait(): void;
+  endSpaceWait(): void;
 };

@@ -57,6 +57,13 @@ type PublisherSession = {
 
 type ThreadState = { readonly lease: MetadataLease; readonly writer: OrderedWriter; count: number };
 
+/** A connection whose publishes wait for disk space instead of failing. */
+type SpaceWaiter = {
+  readonly isOpen: boolean;
+  beginSpaceWait(): void;
+  endSpaceWait(): void;
+};
+
 const threadStateOf = perThread((backend: Backend): ThreadState => {
   return { lease: new MetadataLease(backend), writer: queueWriterOf(backend), count: 0 };
 });
@@ -121,22 +128,24 @@ export class RoutedPublisher {
 
   /**
    * Completes when every target has committed or failed. The body must not change until then. Low
-   * disk space is no failure for as long as `keepsWaiting` returns true.
+   * disk space is no failure for as long as `waiter` is open.
    */
   write(
     routed: RoutedMessage,
     done: (failure: WriteResult | null) => void,
-    keepsWaiting?: () => boolean,
+    waiter?: SpaceWaiter,
   ): void {
     const { message, key, headers, targets, bytes } = routed;
     const { clock } = this.#backend;
     let left = targets.length;
     let failure: WriteResult | null = null;
     let mayBeStale = false;
+    let hasAwaitedSpace = false;
     if (left === 0) return done(null);
     const { boundary } = this.#session;
     const finish = boundary.guard((): void => {
       if (--left > 0) return;
+      if (hasAwaitedSpace) waiter?.endSpaceWait();
       if (failure === null && mayBeStale) boundary.watch(this.#checkReplaced(routed).then(done));
       else done(failure);
     });
@@ -144,9 +153,12 @@ export class RoutedPublisher {
       record: { key, value: message.body, headers, timestamp: clock.wallMs() },
       bytes,
       deadlineMs: clock.monotonicMs() + WRITE_TIMEOUT_MS,
-      onLowDisk:
-        keepsWaiting &&
-        ((deadlineMs) => (keepsWaiting() ? clock.monotonicMs() + WRITE_TIMEOUT_MS : deadlineMs)),
+      onLowDisk: (deadlineMs) => {
+        if (waiter?.isOpen !== true) return deadlineMs;
+        if (!hasAwaitedSpace) waiter.beginSpaceWait();
+        hasAwaitedSpace = true;
+        return clock.monotonicMs() + WRITE_TIMEOUT_MS;
+      },
       done: boundary.guard((result, { topicId }) => {
         mayBeStale ||= result === QUEUE_DELETED && message.exchange === '';
         // A full queue is expected, and must not hide another queue's failure.

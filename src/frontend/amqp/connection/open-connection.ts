@@ -25,9 +25,6 @@ type Transport = Pick<ChannelHost, 'id' | 'output' | 'contentBudget' | 'report' 
   readonly input: FrameInput;
 };
 
-/** Longer than the interval at which a waiting publish is retried. */
-const LOW_DISK_MS = 1_000;
-
 export class OpenConnection implements ChannelHost {
   readonly id: number;
   readonly name: string;
@@ -50,7 +47,7 @@ export class OpenConnection implements ChannelHost {
   /** Only a publish blocks a connection, so that those of consumers go on. */
   #blockedBy: 'disk' | 'quota' | null = null;
   /** A queue's own replicas can be low on space while most nodes are not. */
-  #lowDiskUntilMs = Number.NEGATIVE_INFINITY;
+  #publishesAwaitingSpace = 0;
   #state: 'open' | 'draining' | 'closed' = 'open';
 
   /** Throws AmqpError. */
@@ -141,7 +138,7 @@ export class OpenConnection implements ChannelHost {
   onPublish(): void {
     const { service, output } = this;
     const wasFull = this.#blockedBy === 'disk';
-    const isFull = service.isLowOnDisk() || service.clock.monotonicMs() < this.#lowDiskUntilMs;
+    const isFull = service.isLowOnDisk() || this.#publishesAwaitingSpace > 0;
     if (isFull) this.#blockedBy = 'disk';
     else this.#blockedBy = service.quota.throttleMs('produce') > 0 ? 'quota' : null;
     if (isFull === wasFull || !this.hasCapability('connection.blocked')) return;
@@ -149,12 +146,15 @@ export class OpenConnection implements ChannelHost {
     else output.method(0, 'connection.unblocked', {});
   }
 
-  readonly onLowDisk = (): boolean => {
-    if (!this.isOpen) return false;
-    this.#lowDiskUntilMs = this.service.clock.monotonicMs() + LOW_DISK_MS;
+  beginSpaceWait(): void {
+    this.#publishesAwaitingSpace++;
     this.onPublish();
-    return true;
-  };
+  }
+
+  /** The next `check` unblocks the connection. */
+  endSpaceWait(): void {
+    this.#publishesAwaitingSpace--;
+  }
 
   onChannelClosed(id: number): void {
     this.#channels.delete(id);

@@ -123,7 +123,7 @@ export class Publisher {
       if (--this.#inFlight === 0 && routed.targets.length > 0) this.#onIdle();
       connection.release(bytes);
     };
-    this.#router.write(routed, done, connection.onLowDisk);
+    this.#router.write(routed, done, connection);
   }
 
   #onIdle(): void {
