@@ -65,6 +65,14 @@ export type LockCall = {
   readonly queues: readonly GroupQueue[];
   /** An unlock spares the locks that were renewed after it. Another instance's is `stale`. */
   readonly stamp?: LockStamp;
+  /** Feature level 4. Names a lock call, so that it can be withdrawn. */
+  readonly callId?: string;
+};
+
+/** Feature level 4. Undoes a lock call whose result the client did not get. */
+export type WithdrawLockCall = Pick<LockCall, 'clientId' | 'queues'> & {
+  readonly kind: 'withdraw-lock';
+  readonly callId: string;
 };
 
 /** Feature level 4. Finds the locks that were last renewed at least `ageMs` ago. */
@@ -81,6 +89,7 @@ export type CommitCall = {
 export type ClientCall =
   | SyncCall
   | LockCall
+  | WithdrawLockCall
   | PrepareUnlockCall
   | CommitCall
   | { readonly kind: 'committed'; readonly topic: string | null }
@@ -155,7 +164,8 @@ export const isClientRequest = shape({
       members: orNull(listOf(shape({ ...member, topics: listOf(isText) }))),
       cursor: orNull(cursor),
     }),
-    lock: shape(lock),
+    lock: shape({ ...lock, callId: optional(isText) }),
+    'withdraw-lock': shape({ ...lock, callId: isText }),
     'prepare-unlock': shape({ ...lock, ageMs: isCount }),
     unlock: shape({ ...lock, stamp: optional(stamp) }),
     commit,

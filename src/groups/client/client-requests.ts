@@ -44,9 +44,13 @@ export function serveClient(ports: ClientPorts, request: ClientRequest, done: Re
     case 'members':
       return group?.members.isComplete === false ? done(UNAVAILABLE) : confirm(membersOf(group));
     case 'lock': {
-      const queues = machine.openClientGroup(groupId).locks.lock(call.clientId, call.queues);
+      const { locks } = machine.openClientGroup(groupId);
+      const queues = locks.lock(call.clientId, call.queues, call.callId);
       return confirm({ kind: 'locked', queues });
     }
+    case 'withdraw-lock':
+      group?.locks.withdraw(call.clientId, call.queues, call.callId);
+      return confirm(DONE);
     case 'prepare-unlock': {
       if (group === undefined) return confirm(DONE);
       const queues = group.locks.heldSince(call.clientId, call.queues, call.ageMs);

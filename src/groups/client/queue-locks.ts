@@ -15,7 +15,12 @@ type Lock = HeldQueue & {
   /** The number and time of its last grant or renewal. */
   renewal: number;
   renewedAtMs: number;
+  /** The calls that may have told the client of this lock. Null if they are not all known. */
+  callIds: string[] | null;
 };
+
+/** A lock that has been renewed this often is in use. */
+const CALL_IDS_MAX = 8;
 
 export class QueueLocks {
   readonly #env: ClientEnvironment;
@@ -41,10 +46,11 @@ export class QueueLocks {
     this.#renew(lock);
     // An unlock that has waited for this coordinator is not older than the lock.
     lock.renewedAtMs = -Infinity;
+    lock.callIds = null;
   }
 
   /** Returns the queues that the client holds once the group's writes are committed. */
-  lock(clientId: string, queues: readonly GroupQueue[]): GroupQueue[] {
+  lock(clientId: string, queues: readonly GroupQueue[], callId?: string): GroupQueue[] {
     const sizeMax = Math.min(LOCKS_MAX, this.#locks.size + this.#env.recordsLeft());
     const grants: ClientRecord[] = [];
     const held = queues.filter(({ topic, partition }) => {
@@ -56,6 +62,8 @@ export class QueueLocks {
       }
       if (lock?.clientId !== clientId) return false;
       this.#renew(lock);
+      if (callId === undefined || lock.callIds?.length === CALL_IDS_MAX) lock.callIds = null;
+      else lock.callIds?.push(callId);
       return true;
     });
     this.#env.write(grants);
@@ -84,13 +92,24 @@ export class QueueLocks {
     this.#env.write(releases);
   }
 
+  /** The client never got the result of that call. Releases the locks that it cannot know of. */
+  withdraw(clientId: string, queues: readonly GroupQueue[], callId: string): void {
+    const unknown = queues.filter((queue) => {
+      const lock = this.#locks.get(queueName(queue));
+      if (lock?.callIds == null) return false;
+      lock.callIds = lock.callIds.filter((other) => other !== callId);
+      return lock.callIds.length === 0;
+    });
+    this.unlock(clientId, unknown);
+  }
+
   close(): void {
     for (const { expiry } of this.#locks.values()) this.#env.deadlines.cancel(expiry);
   }
 
   #add(held: HeldQueue): Lock {
     const expiry = this.#env.deadlines.create(() => this.unlock(held.clientId, [held]));
-    const lock = { ...held, expiry, renewal: 0, renewedAtMs: 0 };
+    const lock = { ...held, expiry, renewal: 0, renewedAtMs: 0, callIds: [] };
     this.#locks.set(queueName(held), lock);
     return lock;
   }

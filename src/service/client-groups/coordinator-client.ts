@@ -150,6 +150,6 @@ export function ignoreFailure(error: unknown): null {
   throw error;
 }
 
-function timedOut(): LograftError {
+export function timedOut(): LograftError {
   return new LograftError('TIMED_OUT', "the group's coordinator is unavailable");
 }

@@ -5,6 +5,15 @@ const KiB = 1024;
 /** RocketMQ's clients wait 3 s for a response. */
 export const CALL_MS = 2_500;
 
+/** They wait only 1 s for a lock, and then assume that they did not get it. */
+export const LOCK_RESPONSE_MS = 900;
+
+/** Before a lock that came too late is released, so that the client's retry can claim it. */
+export const WITHDRAW_DELAY_MS = 2_000;
+
+/** Pending ones. Beyond it, a lock that came too late expires as usual. */
+export const WITHDRAWALS_MAX = 256;
+
 /** How long `Membership.ready` and `leave` wait for the coordinator. */
 export const REGISTER_MS = 2_000;
 

@@ -1,4 +1,5 @@
 /** What the sessions of one thread share in order to use client groups. It checks no ACLs. */
+import { LograftError } from '../../base/errors.js';
 import type { MonotonicMs } from '../../base/units.js';
 import { randomUuid } from '../../base/uuid.js';
 import { FEATURE_LEVEL_FENCED_UNLOCKS } from '../../control/image/records.js';
@@ -8,12 +9,21 @@ import {
   type GroupQueue,
   isSameMember,
   memberBytes,
+  type WithdrawLockCall,
 } from '../../groups/client/client-calls.js';
-import { MEMBERS_MAX } from '../../groups/client/limits.js';
+import { LOCK_MS, MEMBERS_MAX } from '../../groups/client/limits.js';
 import type { Backend } from '../backend.js';
 import { perThread } from '../per-thread.js';
-import { CoordinatorClient, groupRefusal, ignoreFailure } from './coordinator-client.js';
-import { CALL_MS, REGISTRATION_BYTES_MAX, THREAD_BYTES_MAX, THREAD_GROUPS_MAX } from './limits.js';
+import { CoordinatorClient, groupRefusal, ignoreFailure, timedOut } from './coordinator-client.js';
+import {
+  CALL_MS,
+  LOCK_RESPONSE_MS,
+  REGISTRATION_BYTES_MAX,
+  THREAD_BYTES_MAX,
+  THREAD_GROUPS_MAX,
+  WITHDRAW_DELAY_MS,
+  WITHDRAWALS_MAX,
+} from './limits.js';
 import { OffsetWriter } from './offset-writer.js';
 import { type LocalMember, Registration, type Source } from './registration.js';
 
@@ -27,6 +37,8 @@ export class ThreadGroups {
   readonly #registrations = new Map<string, Registration>();
   /** By group. Each resolves when all its lock and unlock calls so far are over. */
   readonly #lockCalls = new Map<string, Promise<unknown>>();
+  #lockCallCount = 0;
+  #withdrawals = 0;
 
   constructor(backend: Backend) {
     const { clock } = backend;
@@ -80,12 +92,28 @@ export class ThreadGroups {
     };
   }
 
+  /**
+   * A client does not unlock a queue whose grant came after its timeout, and the queue would stay
+   * idle until that lock expires. So a late call fails, and is withdrawn.
+   */
   lock(groupId: string, clientId: string, queues: readonly GroupQueue[]): Promise<GroupQueue[]> {
+    const { clock, sourceId } = this.#source;
     const to = { deadlineMs: this.deadline() };
-    const call = { kind: 'lock', clientId, queues } as const;
+    const dueMs = clock.monotonicMs() + LOCK_RESPONSE_MS;
+    const callId = `${sourceId}:${++this.#lockCallCount}`;
+    const canWithdraw = this.#backend.image().featureLevel >= FEATURE_LEVEL_FENCED_UNLOCKS;
+    const call = { kind: 'lock', clientId, queues, ...(canWithdraw && { callId }) } as const;
     return this.#inOrder(groupId, async () => {
-      const result = await this.coordinators.call(groupId, () => call, to);
-      return result.kind === 'locked' ? [...result.queues] : [];
+      try {
+        const result = await this.coordinators.call(groupId, () => call, to);
+        if (canWithdraw && clock.monotonicMs() > dueMs) throw timedOut();
+        return result.kind === 'locked' ? [...result.queues] : [];
+      } catch (error) {
+        if (canWithdraw && error instanceof LograftError && error.code === 'TIMED_OUT') {
+          this.#withdraw(groupId, { kind: 'withdraw-lock', clientId, queues, callId });
+        }
+        throw error;
+      }
     });
   }
 
@@ -112,6 +140,19 @@ export class ThreadGroups {
         if (result.kind !== 'stale') return;
       }
     });
+  }
+
+  #withdraw(groupId: string, call: WithdrawLockCall): void {
+    if (this.#withdrawals >= WITHDRAWALS_MAX) return;
+    const { clock } = this.#source;
+    const run = async (): Promise<void> => {
+      this.#withdrawals++;
+      await new Promise<void>((resolve) => clock.wake(WITHDRAW_DELAY_MS, resolve));
+      const to = { deadlineMs: clock.monotonicMs() + LOCK_MS };
+      await this.coordinators.call(groupId, () => call, to).catch(ignoreFailure);
+      this.#withdrawals--;
+    };
+    this.coordinators.tasks.watch(run());
   }
 
   /** An unlock that waits or is retried must not release a lock that was requested after it. */

@@ -58,6 +58,21 @@ test("a late unlock does not release the client's newer lock, also after a failo
   assert.equal([bench.kindOf(prepare(2_000)), bench.lock('b', 0)], ['done', [0]]);
 });
 
+test('a lock is released once every call that reported it is withdrawn', () => {
+  const bench = new ClientBench();
+  const send = (kind: 'lock' | 'withdraw-lock', callId: string, ...partitions: number[]) =>
+    bench.call({ kind, clientId: 'a', queues: partitions.map((it) => queue(it)), callId });
+  send('lock', 'restored', 0);
+  bench.failover();
+  send('lock', 'in time', 1);
+  send('lock', 'late', 0, 1, 2, 3);
+  send('lock', 'also late', 3);
+  send('withdraw-lock', 'late', 0, 1, 2, 3);
+  assert.equal(bench.lock('b', 0, 1, 2, 3), [2]);
+  send('withdraw-lock', 'also late', 3);
+  assert.equal(bench.lock('b', 3), [3]);
+});
+
 test('locks beyond the limit are not granted', () => {
   const partitions = Array.from({ length: LOCKS_MAX + 1 }, (_, i) => i);
   assert.is(new ClientBench().lock('a', ...partitions).length, LOCKS_MAX);

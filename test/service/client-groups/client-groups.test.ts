@@ -142,6 +142,18 @@ test('invalid calls are refused, and offsets need READ on the topic', async () =
   assert.equal(await retry(() => groups.committed('order', null)), []);
 });
 
+test("a grant that misses its client's timeout does not keep the queue from others", async () => {
+  const { cluster } = nodes;
+  await retry(() => on(1).lock('slow', 'a', []));
+  for (const nodeId of cluster.nodeIds) cluster.slowDisk(nodeId, 1_200);
+  const late = codeOf(() => on(1).lock('slow', 'a', [QUEUE]));
+  await cluster.clock.advance(2_600);
+  cluster.heal();
+  assert.is(await late, 'TIMED_OUT');
+  await cluster.clock.advance(4_000);
+  assert.equal(await retry(() => on(2).lock('slow', 'b', [QUEUE])), [QUEUE]);
+});
+
 test('members, locks and offsets survive the death of their coordinator', async () => {
   const { cluster } = nodes;
   const group = 'failover';
