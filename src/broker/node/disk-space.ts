@@ -36,6 +36,8 @@ export class DiskSpaceMonitor {
   readonly #options: DiskSpaceMonitorOptions;
   readonly #low = new Map<NodeId, number>();
   readonly #linked = new Set<NodeId>();
+  /** The last reports of disconnected peers. On a new link they hold until its first report. */
+  readonly #lowWhenLost = new Map<NodeId, number | undefined>();
   /** Peers that have not been sent the current state. */
   readonly #unnotified = new Set<NodeId>();
 
@@ -64,11 +66,14 @@ export class DiskSpaceMonitor {
   onLinkUp(peer: NodeId): void {
     this.#linked.add(peer);
     this.#unnotified.add(peer);
+    this.#set(peer, this.#low.get(peer) ?? this.#lowWhenLost.get(peer));
+    this.#lowWhenLost.delete(peer);
   }
 
   onLinkDown(peer: NodeId): void {
     this.#linked.delete(peer);
     this.#unnotified.delete(peer);
+    if (this.#low.has(peer)) this.#lowWhenLost.set(peer, this.#low.get(peer));
     this.#set(peer, undefined);
   }
 

@@ -82,4 +82,16 @@ test('a peer without room is known until it has some, or its link is gone', () =
   assert.equal(rig.told, [[2], [2, 3], [3], []]);
 });
 
+test('a peer that reconnects counts as low until it reports otherwise', () => {
+  const { room } = new Rig();
+  room.onMessage(2, { kind: 'disk-room', isLow: true });
+  room.onLinkDown(2);
+  room.onLinkUp(2);
+  assert.is(room.isLow(2), true);
+  room.onMessage(2, { kind: 'disk-room', isLow: false });
+  room.onLinkDown(2);
+  room.onLinkUp(2);
+  assert.is(room.isLow(2), false);
+});
+
 test.run();
