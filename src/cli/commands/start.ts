@@ -116,7 +116,7 @@ async function waitForNode(
         request.note(`node ${id} is up and waiting for a majority of the ${nodes} nodes`);
         return;
       }
-      lastState = `it is ${progress.state}`;
+      lastState = progress.state === 'running' ? 'it is not ready' : `it is ${progress.state}`;
       if (progress.state === 'stranger' || (progress.isReady && !progress.isFenced)) {
         if (!request.isWaitingForSync) return;
         lastState = 'it is not in sync';
