@@ -38,11 +38,14 @@ type Progress = { readonly results: Value[]; like: LikeProgress | null };
 
 /** A slice grows with the properties, because every call has to read them again. */
 const SLICE_STEPS_PER_CHARACTER = 2;
-/** Per thread. Beyond this, the evaluation that has waited longest starts again. */
+/** Per thread. An evaluation whose progress is not kept starts again. */
 const PAUSED_MAX = 1_024;
+/** If every newcomer replaced the oldest, callers that take turns would never finish. */
+const OVERFLOWS_PER_EVICTION = 16;
 const SLICE_ENDED = new Error('the slice has ended');
 
 const paused = new Map<string, Progress>();
+let overflows = 0;
 
 export class Evaluation {
   readonly #program: Program;
@@ -68,8 +71,10 @@ export class Evaluation {
     paused.delete(key);
     const verdict = this.#attempt(budget);
     if (verdict !== null) return verdict;
-    if (paused.size === PAUSED_MAX) paused.delete(paused.keys().next().value as string);
-    paused.set(key, this.#progress);
+    if (paused.size === PAUSED_MAX && ++overflows % OVERFLOWS_PER_EVICTION === 0) {
+      paused.delete(paused.keys().next().value as string);
+    }
+    if (paused.size < PAUSED_MAX) paused.set(key, this.#progress);
     return null;
   }
 

@@ -3,6 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Prng } from '#src/base/prng.js';
 import { TURN_STEPS } from '#src/base/work-budget.js';
+import { Evaluation } from '#src/delivery/filter/evaluation.js';
 import { compileLike, type Like, LikeProgress } from '#src/delivery/filter/like.js';
 import { compileSelector, type Selector } from '#src/delivery/filter/selector.js';
 import { expandedSize, foldedClassCount } from '#src/groups/consumer/regex-size.js';
@@ -134,6 +135,25 @@ test('costly selectors share the turns of a thread, and cheap ones do not wait',
     due.shift()?.();
   }
   assert.equal(await Promise.all(verdicts), [true, false, false, false, false]);
+});
+
+test('more paused evaluations than are kept still finish when they take turns', () => {
+  const program = {
+    source: 'needs three slices',
+    names: ['id'],
+    evaluate: (evaluation: Evaluation) =>
+      evaluation.like((_, progress) => {
+        const calls = (callsOf.get(progress) ?? 0) + 1;
+        callsOf.set(progress, calls);
+        return calls > 3 ? true : null;
+      }, ''),
+  };
+  const callsOf = new WeakMap<LikeProgress, number>();
+  let waiting = Array.from({ length: 1_500 }, (_, i) => `${i}`);
+  for (let round = 0; round < 12; round++) {
+    waiting = waiting.filter((id) => !new Evaluation(program, () => id).decide({ left: 0 }));
+  }
+  assert.is(waiting.length, 0);
 });
 
 test('the size of a regular expression is known before it is compiled', () => {
