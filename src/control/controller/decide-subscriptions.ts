@@ -38,13 +38,19 @@ import {
 } from './decide-topics.js';
 import { countConsumers, deleteSubscription } from './decide-consumers.js';
 import type { Draft } from './draft.js';
-import { refuseDeadLetterCycle, refuseFilters, refuseQueues } from './queue-rules.js';
+import {
+  refuseDeadLetterCycle,
+  refuseFilters,
+  refuseQueues,
+  refuseSharedLogLimit,
+} from './queue-rules.js';
 
 const REGISTRY = { type: 'subscription', find: subscriptionConfigByName } as const;
 
 /** A message of the maximum size must still fit with the headers of a dead letter. */
 const DEAD_LETTER_HEADROOM_BYTES = 16 * 1024;
 const INT32_MAX = 2 ** 31 - 1;
+const LIMIT_CONFIGS = ['max.length', 'max.length.bytes', 'overflow'];
 
 export function decideSubscription(
   draft: Draft,
@@ -72,7 +78,7 @@ export function decideInheritedConfigs(
 ): Refusal | null {
   return (
     refuseFilters(draft.image.groupConfigs.get(name) ?? {}) ??
-    decideDeadLetters(draft, subscriptionsNamed(draft.image, name), changes, context)
+    decidePolicies(draft, subscriptionsNamed(draft.image, name), changes, context)
   );
 }
 
@@ -110,7 +116,7 @@ function create(
       configs,
       isShareGroup,
     }) ??
-    decideDeadLetters(draft, [current(draft, topic, name)], changes, context)
+    decidePolicies(draft, [current(draft, topic, name)], changes, context)
   );
 }
 
@@ -148,7 +154,7 @@ function alter(
     refuseFilters(changed.configs) ??
     (topicChanges.length === 0 ? null : alterTopic(draft, topic, topicChanges, context)) ??
     draft.add({ kind: 'subscription-configs', topicId, name, configs: changed.configs }) ??
-    decideDeadLetters(draft, [current(draft, topic, name)], changes, context)
+    decidePolicies(draft, [current(draft, topic, name)], changes, context)
   );
 }
 
@@ -156,16 +162,22 @@ function current(draft: Draft, { topicId }: TopicImage, name: string): Subscript
   return findSubscription(draft.image, topicId, name) as Subscription;
 }
 
-/** Only a target that the request names is created, because only that one has been authorized. */
-function decideDeadLetters(
+/**
+ * Checks the resulting policies, and creates their dead-letter queue. Only a target that the
+ * request names is created, because only that one has been authorized.
+ */
+function decidePolicies(
   draft: Draft,
   affected: readonly Subscription[],
   changes: readonly ConfigChange[],
   context: TopicDecisionContext,
 ): Refusal | null {
+  const changesLimit = changes.some(({ name }) => LIMIT_CONFIGS.includes(name));
   for (const subscription of affected) {
-    const cycle = refuseDeadLetterCycle(draft.image, subscription);
-    if (cycle !== null) return cycle;
+    const refusal =
+      refuseDeadLetterCycle(draft.image, subscription) ??
+      (changesLimit ? refuseSharedLogLimit(draft.image, subscription) : null);
+    if (refusal !== null) return refusal;
   }
   const target = deadLetterTopicIn(changes);
   if (target === null) return null;

@@ -5,6 +5,7 @@ import { compileRecordFilter, filterSettingsOf } from '../../delivery/filter/rec
 import type { Subscription } from '../../delivery/subscription.js';
 import type { ClusterImage } from '../image/image.js';
 import { FEATURE_LEVEL_QUEUES } from '../image/records.js';
+import { isSharedLogInUse } from '../image/reserved-names.js';
 import { subscriptionsOf } from '../image/subscriptions.js';
 import { type Configs, isQueue, QUEUE_FIXED_CONFIGS } from '../image/topic-config.js';
 import { invalidConfig, type Refusal } from '../operations.js';
@@ -53,6 +54,19 @@ export function refuseFilters(configs: Configs): Refusal | null {
     if (!(error instanceof LograftError)) throw error;
     return invalidConfig(error.message);
   }
+}
+
+/** One full subscription would otherwise refuse every client's MQTT, STOMP and JMS topics. */
+export function refuseSharedLogLimit(
+  image: ClusterImage,
+  { topicId, policy }: Subscription,
+): Refusal | null {
+  const isLimited = (policy.lengthMax ?? policy.lengthBytesMax) !== null;
+  if (!isLimited || policy.overflow !== 'reject' || !isSharedLogInUse(image, topicId)) return null;
+  return invalidConfig(
+    'This topic is the log of all MQTT, STOMP and JMS topics, so a length limit needs ' +
+      'overflow=drop-oldest or overflow=dead-letter.',
+  );
 }
 
 /** Refuses a subscription whose dead letters could return to its own topic. */

@@ -11,6 +11,7 @@
  * These and the internal topics are also exempt from the rule that `a.b` collides with `a_b`. Pure.
  */
 import { MQTT_SESSIONS_TOPIC, RETAINED_TOPIC } from '../../base/partition-key.js';
+import type { TopicId } from '../../base/units.js';
 import { PUBSUB_TOPIC, SPARE_PUBSUB_TOPIC } from '../../delivery/filter/topic-patterns.js';
 import type { ClusterImage, TopicImage } from './image.js';
 import { holdsFailedMessages } from './topic-name.js';
@@ -87,8 +88,18 @@ export function reservedTopicProblem(
   return problem && `is the log of MQTT, STOMP and JMS topics, and cannot be one that ${problem}`;
 }
 
+export function isSharedLogInUse(image: ClusterImage, topicId: TopicId): boolean {
+  const topic = image.topics.get(sharedLogName(image));
+  return topic?.topicId === topicId && isUsedAsLog(image, topic);
+}
+
 function isUsedAsLog(image: ClusterImage, topic: TopicImage | undefined): boolean {
   if (topic === undefined) return false;
   const isBrokers = topic.configs['max.message.bytes'] === String(SHARED_LOG_BATCH_BYTES_MAX);
-  return isBrokers || image.topics.has(MQTT_SESSIONS_TOPIC) || image.topics.has(RETAINED_TOPIC);
+  if (isBrokers || image.topics.has(MQTT_SESSIONS_TOPIC) || image.topics.has(RETAINED_TOPIC)) {
+    return true;
+  }
+  // Durable subscribers and the queues of virtual topics.
+  const subscriptions = image.subscriptionsByTopic.get(topic.topicId)?.values() ?? [];
+  return [...subscriptions].some(({ configs }) => configs['filter.keys'] !== undefined);
 }

@@ -121,6 +121,26 @@ test('the log in use cannot be given more partitions', async () => {
   await assertTopicsWork('after');
 });
 
+test("an operator's log with a durable subscription cannot be given more partitions", async () => {
+  await createTopic('pubsub');
+  const client = await stomp({ 'client-id': 'reader' });
+  const durable = { 'activemq.subscriptionName': 'news' };
+  await client.must('SUBSCRIBE', { id: 's', destination: '/topic/news', ...durable });
+  const topicPartitions = [{ topic: 'pubsub', count: 2 }];
+  const growth = withAdmin((admin) => admin.createPartitions({ topicPartitions }));
+  assert.is.not(await refusal(growth), 'accepted');
+});
+
+test("one subscription's length limit cannot refuse everybody's topic messages", async () => {
+  await assertTopicsWork('before');
+  const create = (configs: object) =>
+    post(`${cluster.urls[0]}/queues/pubsub/subscriptions`, { name: 'audit', configs });
+  assert.match(await refusal(create({ 'max.length': '1' })), 'overflow=drop-oldest');
+  await create({ 'max.length': '1', overflow: 'drop-oldest' });
+  await assertTopicsWork('after');
+  await assertTopicsWork('later');
+});
+
 test('a subscriber is told when its log is replaced by the spare one', async () => {
   await createTopic('pubsub');
   const client = await stomp();
@@ -141,7 +161,8 @@ test('topics with similar or reserved names disable nothing', async () => {
   }
   const connection = await connectAmqp(`amqp://${addressOf('amqp')}`);
   const channel = async () => (await connection.createChannel()).on('error', () => undefined);
-  for (const options of [{ exclusive: true }, { autoDelete: true }, { expires: 1 }]) {
+  const limits = [{ maxLength: 0 }, { messageTtl: 1 }];
+  for (const options of [{ exclusive: true }, { autoDelete: true }, { expires: 1 }, ...limits]) {
     assert.match(await refusal((await channel()).assertQueue('ActiveMQ.DLQ', options)), '403');
   }
   assert.match(await refusal((await channel()).assertQueue('ActiveMQ.ClientId.x')), '403');

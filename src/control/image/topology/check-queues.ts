@@ -95,6 +95,8 @@ export function checkQueueDeletion(image: ClusterImage, change: Changes['deleteQ
   );
 }
 
+const LIMIT_ARGUMENTS = ['x-max-length', 'x-max-length-bytes', 'x-message-ttl'];
+
 /** Other connections depend on these queues. */
 function refuseSharedName(wanted: Declaration, type: QueueType): TopologyRefusal | null {
   const { vhost, name, owner, isAutoDelete } = wanted;
@@ -105,8 +107,12 @@ function refuseSharedName(wanted: Declaration, type: QueueType): TopologyRefusal
   }
   if (name !== DEAD_LETTER_QUEUE) return null;
   const isTemporary = isAutoDelete || wanted.arguments['x-expires'] !== undefined;
-  if (owner === null && !isTemporary && type !== 'stream') return null;
-  return forbidden(`${what} holds dead letters, and cannot be exclusive, temporary or a stream`);
+  if (owner !== null || isTemporary || type === 'stream') {
+    return forbidden(`${what} holds dead letters, and cannot be exclusive, temporary or a stream`);
+  }
+  const limit = LIMIT_ARGUMENTS.find((argument) => wanted.arguments[argument] !== undefined);
+  if (limit === undefined) return null;
+  return forbidden(`${what} holds all clients' dead letters: use a policy instead of '${limit}'`);
 }
 
 /** The first property that only a classic queue may have. */
