@@ -29,6 +29,8 @@ const RECORD_BYTES_GUESS = 1 << 10;
 const PAGE_RECORDS_MAX = 16_384;
 /** An empty header is two bytes in a batch, but an object here. */
 const HEADERS_MAX = 2 ** 19;
+const HEADER_OBJECT_BYTES = 128;
+const ORDINARY_HEADERS_MAX = 64;
 /** Lets a follower serve the fetch. */
 export const LOCAL_RACK = { isLocal: true, nodeIds: [] };
 
@@ -37,6 +39,11 @@ type BodyBackend = Pick<
   Backend,
   'clock' | 'leaders' | 'leader' | 'fetchLocal' | 'afterMetadataChange' | 'rpc'
 >;
+
+/** The memory that an unusual number of headers takes once decoded. It counts towards limits. */
+export function headerOverheadBytes({ headers }: LogRecord): number {
+  return Math.max(0, headers.length - ORDINARY_HEADERS_MAX) * HEADER_OBJECT_BYTES;
+}
 
 export class BodyReader {
   readonly #backend: BodyBackend;
@@ -69,18 +76,22 @@ export class BodyReader {
     if (isPinned(key.topicId)) return this.#readMemory(key, { runs, bytesMax });
     const records: (LogRecord | null)[] = [];
     let bytes = 0;
+    let overheadBytes = 0;
     let page: CachedPage | undefined;
     try {
       for (const { baseOffset, count } of runs) {
         for (let offset = baseOffset; offset < baseOffset + count; offset++) {
-          if (bytes > 0 && bytes >= bytesMax) return { records, bytes, error: null };
+          if (bytes > 0 && bytes + overheadBytes >= bytesMax)
+            return { records, bytes, error: null };
           if (page === undefined || offset < page.baseOffset || offset >= page.nextOffset) {
             page = await this.#pageAt(key, offset, baseOffset + count - offset);
           }
           const stored = recordIn(page, offset);
-          const record = stored && decodeStored(stored);
-          records.push(record instanceof Promise ? await record : record);
+          const decoded = stored && decodeStored(stored);
+          const record = decoded instanceof Promise ? await decoded : decoded;
+          records.push(record);
           bytes += stored?.sizeBytes ?? 0;
+          if (record) overheadBytes += headerOverheadBytes(record);
         }
       }
       return { records, bytes, error: null };

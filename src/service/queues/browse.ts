@@ -8,6 +8,7 @@ import type { MessageState } from '../../delivery/dispatcher-calls.js';
 import type { FindRequest } from '../../delivery/index/find.js';
 import type { Subscription } from '../../delivery/subscription.js';
 import type { Backend } from '../backend.js';
+import { headerOverheadBytes } from '../delivery/body-reader.js';
 import { deliveryOf } from '../delivery/thread-delivery.js';
 import type { MainSession, QueueSession } from './session-ports.js';
 import { committedOffsets } from './committed-offsets.js';
@@ -117,17 +118,20 @@ async function withBodies<T extends MessageRef>(
 ): Promise<(T & StoredMessage)[]> {
   const read = new Map<T, T & StoredMessage>();
   let bytes = 0;
+  let overheadBytes = 0;
   for (const [partition, share] of groupBy(refs, (ref) => ref.partition)) {
-    if (bytes >= RESPONSE_BYTES_MAX) break;
+    const leftBytes = RESPONSE_BYTES_MAX - bytes - overheadBytes;
+    if (leftBytes <= 0) break;
     const runs = share.map(({ offset }) => ({ baseOffset: offset, count: 1 }));
     const { bodies } = deliveryOf(backend);
-    const records = await bodies.read({ topicId, partition }, runs, RESPONSE_BYTES_MAX - bytes);
+    const records = await bodies.read({ topicId, partition }, runs, leftBytes);
     for (const [i, ref] of share.entries()) {
       const record = records[i];
       if (!record) continue;
       const { timestamp, key, value, headers } = record;
       bytes += (key?.length ?? 0) + (value?.length ?? 0);
       for (const header of headers) bytes += header.key.length + (header.value?.length ?? 0);
+      overheadBytes += headerOverheadBytes(record);
       read.set(ref, { ...ref, timestamp, key, value, headers });
     }
   }
