@@ -125,6 +125,13 @@ export class ByteStream {
     else this.#webSocket.send(bytes, isText);
   }
 
+  /** Like `write` for the concatenation of the parts, which must never change. */
+  writeShared(parts: readonly Uint8Array[], isText = false): void {
+    if (this.#state !== 'open') return;
+    if (this.#webSocket !== null) this.#webSocket.sendShared(parts, isText);
+    else for (const part of parts) this.#output.writeShared(part);
+  }
+
   /** What was read in this event loop iteration still arrives after a pause. */
   setPaused(isPaused: boolean): void {
     if (isPaused === this.#isPaused || (isPaused && this.#state === 'ended')) return;
@@ -195,6 +202,7 @@ export class ByteStream {
     this.#head = EMPTY;
     this.#webSocket = new Framing(upgrade, ANONYMOUS_MESSAGE_BYTES_MAX, {
       write: (bytes) => this.#output.write(bytes),
+      writeShared: (bytes) => this.#output.writeShared(bytes),
       // `ws` may call these from its own timers.
       onMessage: this.#boundary.guard((bytes) => {
         if (this.#state === 'open') this.#receiver.onBytes(bytes);

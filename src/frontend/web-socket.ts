@@ -12,6 +12,8 @@ const CONTROL_HEAD_BYTES = 6;
 type Owner = {
   /** Must copy the bytes. */
   write(bytes: Buffer): void;
+  /** May keep the bytes. */
+  writeShared(bytes: Buffer): void;
   onMessage(bytes: Buffer): void;
   /** `onEnd` follows. */
   onError(reason: string): void;
@@ -28,6 +30,7 @@ export class WebSocketFraming {
   #webSocket: WebSocket | null = null;
   /** Input since the last complete message. */
   #partialBytes = 0;
+  #isSharing = false;
 
   constructor({ headers, subprotocol }: Upgrade, messageBytesMax: number, owner: Owner) {
     this.messageBytesMax = messageBytesMax;
@@ -35,7 +38,8 @@ export class WebSocketFraming {
     this.#socket = new Duplex({
       read: () => {},
       write: (chunk, _encoding, done) => {
-        owner.write(chunk);
+        if (this.#isSharing) owner.writeShared(chunk);
+        else owner.write(chunk);
         done();
       },
     });
@@ -79,6 +83,15 @@ export class WebSocketFraming {
 
   send(bytes: Uint8Array, isText: boolean): void {
     this.#webSocket?.send(bytes, { binary: !isText });
+  }
+
+  /** One message, with a fragment for each part. `ws` writes them at once, without a copy. */
+  sendShared(parts: readonly Uint8Array[], isText: boolean): void {
+    this.#isSharing = true;
+    for (const [i, part] of parts.entries()) {
+      this.#webSocket?.send(part, { binary: !isText, fin: i === parts.length - 1 });
+    }
+    this.#isSharing = false;
   }
 
   /** Sends the close frame. */

@@ -2,6 +2,7 @@
 import mqttPacket, { type IConnackPacket, type Packet } from 'mqtt-packet';
 import { printable } from '../../base/printable.js';
 import type { ByteStream } from '../byte-stream.js';
+import { SHARED_BYTES_MIN } from '../socket-output.js';
 import { type Content, type Envelope, encodeAck, encodePublish } from './codec/encode-publish.js';
 import { type AckType, PACKET, type Version } from './codec/packets.js';
 import { FAILURE_CODE_MIN, type MqttError, REASON, type Reason } from './codec/reasons.js';
@@ -51,7 +52,13 @@ export class PacketOutput {
 
   /** Returns false, and sends nothing, if the packet is too large for the client. */
   publish(content: Content, envelope: Envelope): boolean {
-    return this.#write(encodePublish(content, envelope, this.version));
+    const { payload } = content;
+    const isShared = payload.length >= SHARED_BYTES_MIN;
+    const bytes = encodePublish(content, envelope, this.version, isShared);
+    if (!isShared) return this.#write(bytes);
+    if (bytes.length + payload.length > this.packetBytesMax) return false;
+    this.#stream.writeShared([Buffer.from(bytes), payload]);
+    return true;
   }
 
   ack(type: AckType, packetId: number): void {

@@ -12,6 +12,7 @@ import {
   PRIORITY_MAX,
   type Property,
 } from '../../service/destinations/message.js';
+import { SHARED_BYTES_MIN } from '../socket-output.js';
 import { inflate, toBody, toContent } from './body-mapping.js';
 import { MalformedError } from './codec/malformed-error.js';
 import {
@@ -23,6 +24,7 @@ import {
   type PrimitiveMap,
 } from './codec/primitives.js';
 import type { Draft, KindOf, Structure, WireMessage } from './codec/structures.js';
+import { isReadableName, readableName } from './destination-names.js';
 import { required, unsupported } from './errors.js';
 
 const PROTOCOL = 'openwire';
@@ -49,13 +51,16 @@ const LONE_SURROGATE = /\p{Cs}/u;
 const MESSAGE_ID = /^(ID:.*):(0|-?[1-9]\d{0,14}):(0|-?[1-9]\d{0,14}):(0|[1-9]\d{0,14})$/;
 const NOTHING: ReadonlyMap<string, never> = new Map<string, never>();
 
+/** By a record's value, so that all consumers of a topic share one conversion. */
+const largeContents = new WeakMap<Uint8Array, Buffer>();
+
 export function toDestination(wire: Structure<KindOf<'destination'>> | null): Destination {
   const { kind, name } = required(wire, 'destination');
   return { kind: DESTINATION_KIND_OF[kind], name: required(name, 'destination name') };
 }
 
 export function fromDestination({ kind, name }: Destination): Draft<KindOf<'destination'>> {
-  return { kind: DESTINATION_KINDS[kind], name };
+  return { kind: DESTINATION_KINDS[kind], name: readableName(name) };
 }
 
 export function formatMessageId({ producerId, producerSequence }: Structure<'MessageId'>): string {
@@ -118,7 +123,7 @@ export function fromMessage(received: Received, brokerSequence: number): Draft<K
   const { bodyKind, replyTo, originalDestination, properties } = message;
   const extras = extrasOf(message);
   const body = message.body === null ? null : asBuffer(message.body);
-  const content = body === null ? null : unlessMalformed(() => toContent(bodyKind, body, extras));
+  const content = message.body === null ? null : contentOf(bodyKind, message.body, extras);
   const messageId = parseMessageId(message.id, brokerSequence);
   return {
     kind: content === undefined ? 'BytesMessage' : MESSAGE_KINDS[bodyKind],
@@ -132,7 +137,8 @@ export function fromMessage(received: Received, brokerSequence: number): Draft<K
     isPersistent: message.isPersistent,
     expiration: message.expiresAtMs,
     priority: message.priority,
-    replyTo: replyTo && fromDestination(replyTo),
+    // A reply to an escaped name would go to another destination.
+    replyTo: replyTo !== null && isReadableName(replyTo.name) ? fromDestination(replyTo) : null,
     timestamp: message.timestampMs,
     type: exactText(extras, 'type') ?? message.type,
     content: content ?? body,
@@ -140,6 +146,14 @@ export function fromMessage(received: Received, brokerSequence: number): Draft<K
     redeliveryCounter: received.redeliveryCount,
     userId: message.user,
   };
+}
+
+/** Undefined if the body is not of its kind. */
+function contentOf(kind: BodyKind, body: Uint8Array, extras: PrimitiveMap): Buffer | undefined {
+  const content =
+    largeContents.get(body) ?? unlessMalformed(() => toContent(kind, asBuffer(body), extras));
+  if (content !== undefined && body.length >= SHARED_BYTES_MIN) largeContents.set(body, content);
+  return content;
 }
 
 function toProperties(map: PrimitiveMap): Map<string, Property> {

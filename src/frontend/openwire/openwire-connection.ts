@@ -13,10 +13,10 @@ import type { Warn } from '../../observability/rate-limited-warning.js';
 import { DestinationError } from '../../service/destinations/destination-error.js';
 import { FRAME_BYTES_MAX } from '../../service/destinations/limits.js';
 import type { ShardService } from '../../service/service.js';
-import { SocketOutput } from '../socket-output.js';
+import { SHARED_BYTES_MIN, SocketOutput } from '../socket-output.js';
 import { DataOutput } from './codec/data-output.js';
 import { MalformedError } from './codec/malformed-error.js';
-import { decodeFrame, writeFrame } from './codec/marshal.js';
+import { decodeFrame, frameParts, writeFrame } from './codec/marshal.js';
 import {
   type Draft,
   type Request,
@@ -36,11 +36,11 @@ const DRAIN_MS_MAX = 10_000;
 /** Closing a socket with unread input resets it, and the client may then miss the error. */
 const LINGER_MS = 500;
 const PENDING_MAX = 16_384;
-const SHARED_BYTES_MAX = 256 * 1024;
+const SCRATCH_BYTES_MAX = 256 * 1024;
 const NO_REQUEST: Request = { commandId: 0, isResponseRequired: false };
 
 /** The socket layer copies each command, so all connections of a thread share this buffer. */
-let shared = new DataOutput();
+let scratch = new DataOutput();
 
 export type ConnectionHost = {
   readonly sockets: Sockets;
@@ -94,10 +94,15 @@ export class OpenWireConnection implements Link {
   }
 
   send(command: Draft): void {
-    shared.length = 0;
-    writeFrame(shared, command);
-    this.#output.write(shared.bytes, shared.length);
-    if (shared.length > SHARED_BYTES_MAX) shared = new DataOutput();
+    const content = command.kind === 'MessageDispatch' ? command.message?.content : null;
+    if ((content?.length ?? 0) >= SHARED_BYTES_MIN) {
+      for (const part of frameParts(command, SHARED_BYTES_MIN)) this.#output.writeShared(part);
+      return;
+    }
+    scratch.length = 0;
+    writeFrame(scratch, command);
+    this.#output.write(scratch.bytes, scratch.length);
+    if (scratch.length > SCRATCH_BYTES_MAX) scratch = new DataOutput();
   }
 
   defer({ commandId, isResponseRequired }: Request): (error: unknown) => void {

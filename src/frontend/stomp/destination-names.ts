@@ -40,8 +40,8 @@ export class DestinationNames {
   /** Call `createMissing` first. As in ActiveMQ, a name without a prefix is a queue's. */
   parse(text: string): Destination {
     if (!text.includes(',')) return this.#parsePart(text.trim());
-    const parts = partsOf(text).map((part) => this.#parsePart(part));
-    const [{ kind, name }, ...others] = parts as [Destination, ...Destination[]];
+    const parts = partsOf(text).flatMap((part) => (part === '' ? [] : this.#parsePart(part)));
+    const [{ kind, name } = this.#parsePart(''), ...others] = parts;
     return { kind, name: [name, ...others.map(formatDestination)].join(',') };
   }
 

@@ -19,8 +19,10 @@ import { ConnectionPermit } from '../../service/quota/connection-quota.js';
 import type { ShardService } from '../../service/service.js';
 import { logInWithPassword, revocationOf } from '../password-login.js';
 import { ByteStream, type StreamHost, type StreamReceiver } from '../byte-stream.js';
+import { SHARED_BYTES_MIN } from '../socket-output.js';
 import {
   encodeFrame,
+  encodeFrameParts,
   type Frame,
   NO_BODY,
   ProtocolError,
@@ -94,7 +96,10 @@ export class StompConnection implements Peer, StreamReceiver {
   }
 
   write(frame: Frame, version = this.version): void {
-    this.stream.write(encodeFrame(frame, version), this.stream.isWebSocket && isUtf8(frame.body));
+    const { stream } = this;
+    const isText = stream.isWebSocket && isUtf8(frame.body);
+    if (frame.body.length < SHARED_BYTES_MIN) stream.write(encodeFrame(frame, version), isText);
+    else stream.writeShared(encodeFrameParts(frame, version), isText);
   }
 
   /** With null it sends no ERROR frame. */
@@ -178,7 +183,7 @@ export class StompConnection implements Peer, StreamReceiver {
     const done = this.#responses.reserve(frame);
     if (frame.command === 'DISCONNECT') return this.#close(done, null);
     const onError = (error: unknown) => {
-      if (this.#state === 'open' && !isFatal(error)) done(error);
+      if (this.#state === 'open' && !endsConnection(error)) done(error);
       else this.#close(done, error);
     };
     let running: Promise<void> | void;
@@ -274,7 +279,7 @@ export class StompConnection implements Peer, StreamReceiver {
       });
     }
     next?.();
-    if (error !== null && isFatal(error)) {
+    if (error !== null && endsConnection(error)) {
       // Later frames may have been started. They must get no receipt.
       this.fail(null);
       this.stream.end();
@@ -305,7 +310,7 @@ function negotiateVersion(accepted = '1.0'): Version {
 }
 
 /** As in ActiveMQ, a connection outlives the refusal of a well-formed frame. */
-function isFatal(error: unknown): boolean {
+function endsConnection(error: unknown): boolean {
   return !(error instanceof DestinationError) || error.reason === 'unavailable';
 }
 

@@ -12,6 +12,7 @@ import {
   type Primitive,
 } from '#src/frontend/openwire/codec/primitives.js';
 import type { Draft } from '#src/frontend/openwire/codec/structures.js';
+import { isReadableName, readableName } from '#src/frontend/openwire/destination-names.js';
 import { parseMessageId } from '#src/frontend/openwire/message-mapping.js';
 import { frameOf } from './raw-client.js';
 
@@ -24,6 +25,16 @@ test('modified UTF-8 encodes code units, and U+0000 in two bytes', () => {
   for (const invalid of ['80', 'e282', 'c341', 'ff', 'f7bfbfbf']) {
     assert.throws(() => decodeModified(hex(invalid)), /not modified UTF-8/);
   }
+});
+
+test('a name that the Java client cannot parse is escaped, and no other', () => {
+  for (const name of ['a.b', ' a', 'a,b', 'a,', 'a,topic://b', 'a?x=%20', '100%', '队列']) {
+    assert.is(readableName(name), name);
+  }
+  const names = ['', ' \t', 'tank?max=100%', 'a, queue:// ', 'a,temp-topic://?x=1'];
+  const escaped = ['%20', '%20%09', 'tank%3Fmax=100%', 'a%2C%20queue://%20'];
+  assert.equal(names.map(readableName), [...escaped, 'a%2Ctemp-topic://%3Fx=1']);
+  assert.ok(isReadableName(readableName(`a?${'%20'.repeat(30_000)}`)));
 });
 
 test('a command has the loose layout', () => {

@@ -49,14 +49,20 @@ export function encodeProperties(properties: Properties): Buffer {
   return parts.length === 0 ? EMPTY : Buffer.concat(parts);
 }
 
-export function encodePublish(content: Content, envelope: Envelope, version: Version): Buffer {
+/** With `isHeadOnly`, the caller sends the payload after the result. */
+export function encodePublish(
+  content: Content,
+  envelope: Envelope,
+  version: Version,
+  isHeadOnly = false,
+): Buffer {
   const { topic, properties, payload } = content;
   const { qos, isRetain, isDuplicate, packetId, subscriptionIds, expirySeconds } = envelope;
   let propertyBytes = properties.length + (expirySeconds === null ? 0 : 5);
   for (const id of subscriptionIds) propertyBytes += 1 + varintBytes(id);
   let remaining = 2 + topic.length + (qos > 0 ? 2 : 0) + payload.length;
   if (version === 5) remaining += varintBytes(propertyBytes) + propertyBytes;
-  const length = 1 + varintBytes(remaining) + remaining;
+  const length = 1 + varintBytes(remaining) + remaining - (isHeadOnly ? payload.length : 0);
   const out = length <= scratch.length ? scratch.subarray(0, length) : Buffer.allocUnsafe(length);
 
   out[0] = (PACKET.PUBLISH << 4) | (isDuplicate ? 8 : 0) | (qos << 1) | (isRetain ? 1 : 0);
@@ -75,7 +81,7 @@ export function encodePublish(content: Content, envelope: Envelope, version: Ver
     out.set(properties, at);
     at += properties.length;
   }
-  out.set(payload, at);
+  if (!isHeadOnly) out.set(payload, at);
   return out;
 }
 

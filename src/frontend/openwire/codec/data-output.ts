@@ -53,3 +53,29 @@ export class DataOutput extends GrowingBuffer {
     return true;
   }
 }
+
+/** Refers to large byte arrays instead of copying them. */
+export class SplitOutput extends DataOutput {
+  readonly #sharedBytesMin: number;
+  readonly #gaps: { readonly at: number; readonly bytes: Uint8Array }[] = [];
+
+  constructor(sharedBytesMin: number) {
+    super();
+    this.#sharedBytesMin = sharedBytesMin;
+  }
+
+  override raw(bytes: Uint8Array): void {
+    if (bytes.length < this.#sharedBytesMin) super.raw(bytes);
+    else this.#gaps.push({ at: this.length, bytes });
+  }
+
+  parts(): Uint8Array[] {
+    const parts: Uint8Array[] = [];
+    let start = 0;
+    for (const { at, bytes } of this.#gaps) {
+      parts.push(this.bytes.subarray(start, at), bytes);
+      start = at;
+    }
+    return [...parts, this.bytes.subarray(start, this.length)];
+  }
+}

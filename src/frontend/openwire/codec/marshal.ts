@@ -11,7 +11,7 @@
  *     throwable  | nullable class name | nullable message |
  */
 import { DataInput } from './data-input.js';
-import type { DataOutput } from './data-output.js';
+import { type DataOutput, SplitOutput } from './data-output.js';
 import { MalformedError } from './malformed-error.js';
 import {
   type Draft,
@@ -57,6 +57,19 @@ export function writeFrame(output: DataOutput, structure: Draft): void {
   const sizeAt = output.reserve(4);
   writeStructure(output, structure);
   output.fillSize(sizeAt);
+}
+
+/** The same bytes in parts, without a copy of the large byte fields. */
+export function frameParts(structure: Draft, sharedBytesMin: number): Uint8Array[] {
+  const output = new SplitOutput(sharedBytesMin);
+  const sizeAt = output.reserve(4);
+  writeStructure(output, structure);
+  const parts = output.parts();
+  output.bytes.writeUInt32BE(
+    parts.reduce((sum, { length }) => sum + length, -4),
+    sizeAt,
+  );
+  return parts;
 }
 
 function layoutOf(kind: Kind): Layout {

@@ -46,17 +46,18 @@ const SPECIAL: Readonly<Record<Version, { name: RegExp; value: RegExp }>> = {
 };
 
 /** No header text can end its line or its frame. A body with a NUL needs `content-length`. */
-export function encodeFrame({ command, headers, body }: Frame, version: Version): Buffer {
-  const special = SPECIAL[version];
-  let head = `${command}\n`;
-  for (const [name, value] of headers) {
-    head += `${name.replace(special.name, escapeOf)}:${value.replace(special.value, escapeOf)}\n`;
-  }
-  head += '\n';
+export function encodeFrame(frame: Frame, version: Version): Buffer {
+  const { body } = frame;
+  const head = headOf(frame, version);
   const bytes = Buffer.allocUnsafe(Buffer.byteLength(head) + body.length + 1);
   bytes.set(body, bytes.write(head));
   bytes[bytes.length - 1] = 0;
   return bytes;
+}
+
+/** The same bytes, without a copy of the body. */
+export function encodeFrameParts(frame: Frame, version: Version): Uint8Array[] {
+  return [Buffer.from(headOf(frame, version)), frame.body, Buffer.of(0)];
 }
 
 /** Throws ProtocolError. */
@@ -74,6 +75,15 @@ export function decodeHeaderText(text: string, version: Version): string {
 export function quoted(text: string): string {
   const ellipsis = text.length > QUOTED_CHARACTERS_MAX ? '...' : '';
   return `'${printable(text.slice(0, QUOTED_CHARACTERS_MAX))}${ellipsis}'`;
+}
+
+function headOf({ command, headers }: Frame, version: Version): string {
+  const special = SPECIAL[version];
+  let head = `${command}\n`;
+  for (const [name, value] of headers) {
+    head += `${name.replace(special.name, escapeOf)}:${value.replace(special.value, escapeOf)}\n`;
+  }
+  return `${head}\n`;
 }
 
 function escapeOf(character: string): string {
