@@ -2,7 +2,7 @@
 import { cpSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { CHECKOUT, PLATFORM } from '../packages/installed-copy.js';
-import { mustRun } from '../support/command.js';
+import { mustRun, registryEnvironment } from '../support/command.js';
 import { tempDir } from '../support/temp-dir.js';
 import { deployText } from './files.js';
 import { type Mount, type Sandbox, SYSTEM_PATH } from './sandbox.js';
@@ -32,7 +32,8 @@ async function runBuildStage(): Promise<Mount> {
   for (const path of [...context, ...ADDON]) {
     cpSync(join(CHECKOUT, path), join(cwd, path), { recursive: true });
   }
-  const env = { ...process.env, npm_config_prefer_offline: 'true', npm_config_audit: 'false' };
+  const npmConfig = { npm_config_prefer_offline: 'true', npm_config_audit: 'false' };
+  const env = { ...registryEnvironment(), ...npmConfig };
   await mustRun('sh', ['-c', first('RUN')], { cwd, env, timeoutMs: 900_000 });
   const [built = '', target = ''] = first('COPY --from=build').split(' ');
   return { source: join(cwd, relative(first('WORKDIR'), built)), target };

@@ -4,14 +4,14 @@
  */
 import { cpSync, existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { mustRun } from '../support/command.js';
+import { mustRun, registryEnvironment } from '../support/command.js';
 import { tempDir } from '../support/temp-dir.js';
 import { CHECKOUT, PLATFORM, pathWithoutCompiler } from './installed-copy.js';
 
 const INSTALL_MS_MAX = 900_000;
 
 export function npm(cwd: string, args: readonly string[], env: NodeJS.ProcessEnv = {}) {
-  const options = { cwd, env: { ...process.env, ...env }, timeoutMs: INSTALL_MS_MAX };
+  const options = { cwd, env: { ...registryEnvironment(), ...env }, timeoutMs: INSTALL_MS_MAX };
   return mustRun('npm', [...args, '--prefer-offline', '--no-audit', '--no-fund'], options);
 }
 

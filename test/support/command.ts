@@ -69,6 +69,11 @@ export async function mustRun(
   throw new Error(`${describeFailure(command, args, result)}\n${result.stderr}\n${result.stdout}`);
 }
 
+/** For npm, which needs the certificates that the test runner hides from other processes. */
+export function registryEnvironment(): NodeJS.ProcessEnv {
+  return { NODE_EXTRA_CA_CERTS: process.env['TEST_EXTRA_CA_CERTS'], ...process.env };
+}
+
 /** Kills a process group led by `pid`; a group that is gone already is fine. */
 export function killGroup(pid: number | undefined): void {
   if (pid === undefined) return;

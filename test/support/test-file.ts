@@ -37,7 +37,7 @@ const LEFTOVER_GRACE_MS = 1_500;
 const KEPT_VARIABLES = new Set(['LOGRAFT_CACHE']);
 /**
  * Node 20 reads all certificates of this file whenever it starts, which takes it four times as long
- * as starting does; the tests start Node thousands of times and talk to nobody outside.
+ * as starting does. The tests start Node thousands of times, and only npm needs them.
  */
 const SLOW_VARIABLE = 'NODE_EXTRA_CA_CERTS';
 
@@ -121,6 +121,7 @@ export class TestFile {
       ...Object.fromEntries(kept),
       ...createGate(this.#report),
       NO_COLOR: '1',
+      TEST_EXTRA_CA_CERTS: process.env[SLOW_VARIABLE],
       TMPDIR: this.#scratch,
       TEST_FILE_MARK: this.#mark,
     };

@@ -49,7 +49,8 @@ type Flip = {
 /** Beside what the scrub takes to come by: the pass under way, and the one that finds it. */
 const FOUND_MS = 60_000;
 const SCRUB_BYTES_PER_MS = defaultSettings()['log.scrub.bytes.per.second'] / 1_000;
-const GONE_MS = 20_000;
+/** A node may drain its clients first. */
+const GONE_MS = 60_000;
 const FLIPS_MAX = 5;
 /** How often a pass of the scrub begins, for what rots in a running node. */
 const SCRUB_MS = 1_000;

@@ -13,7 +13,7 @@ import { type Fault, type FaultKind, pickNodes, planHold } from './fault.js';
 
 type Upgrade = Fault & { readonly signal: 'SIGKILL' | 'SIGTERM' };
 
-const RELEASE = RELEASES['0.1.0'];
+const RELEASE = RELEASES['0.2.0'];
 /** Main file of the previous release, for each cluster that began with it. */
 const previous = new WeakMap<ClusterLaunch, string>();
 const replaced = new WeakMap<TestCluster, number>();
