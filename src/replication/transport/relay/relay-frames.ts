@@ -14,7 +14,8 @@
  *     | kind | nodeId | shard | toShard | target |
  *
  * Three authentication steps follow: the relay's nonce, the dialer's proof, and an empty step once
- * the target has accepted the connection. Decoders never throw. Pure.
+ * the target has accepted the connection. A request whose target is the dialed node itself probes
+ * the direct route, and its last two steps are padded. Decoders never throw. Pure.
  */
 import { createHmac } from 'node:crypto';
 import { asBuffer } from '../../../base/as-buffer.js';
@@ -29,6 +30,8 @@ import {
 } from '../peer-frame.js';
 
 export const PROOF_BYTES = 32;
+/** Several packets, so that a route that drops only full-size ones fails its probes. */
+export const PROBE_PADDING = Buffer.alloc(4_000);
 
 export type Reach = {
   readonly isReply: boolean;

@@ -8,7 +8,7 @@ import type { ConnectionId, Sockets } from '../../../native/sockets.js';
 import { encodeAuthFrame, NONCE_BYTES, type TunnelRequest } from '../auth/auth-frames.js';
 import { FRAME_AUTH_STEP, HELLO_BYTES_MAX, type PeerHello } from '../peer-frame.js';
 import type { DialAddress, PeerLink } from '../peer-link.js';
-import { decodeStep, encodeTunnelRequest, tunnelProof } from './relay-frames.js';
+import { decodeStep, encodeTunnelRequest, PROBE_PADDING, tunnelProof } from './relay-frames.js';
 
 export type TunnelDial = {
   /** The link to the node that is dialed. Its key authenticates the request. */
@@ -52,7 +52,11 @@ export class TunnelDialer {
   onFrame(connId: ConnectionId, frame: Uint8Array): void {
     const attempt = this.#attempts.get(connId);
     if (attempt === undefined) return;
-    const body = decodeStep(frame, attempt.hasSentProof ? 0 : NONCE_BYTES);
+    const padding = PROBE_PADDING.subarray(
+      0,
+      attempt.target === attempt.link.nodeId ? Infinity : 0,
+    );
+    const body = decodeStep(frame, attempt.hasSentProof ? padding.length : NONCE_BYTES);
     if (body === null) return this.#sockets.close(connId);
     if (attempt.hasSentProof) {
       this.#attempts.delete(connId);
@@ -60,7 +64,7 @@ export class TunnelDialer {
     }
     attempt.hasSentProof = true;
     const proof = tunnelProof(attempt.link.stallKey, attempt.request, body);
-    this.#sockets.write(connId, encodeAuthFrame(FRAME_AUTH_STEP, proof));
+    this.#sockets.write(connId, encodeAuthFrame(FRAME_AUTH_STEP, Buffer.concat([proof, padding])));
   }
 
   /** Returns the node that was dialed if the handshake was incomplete. */

@@ -15,7 +15,7 @@ import { FRAME_AUTH_STEP, HELLO_BYTES_MAX } from '../peer-frame.js';
 import type { DialAddress, PeerLink } from '../peer-link.js';
 import { PendingConnections } from '../pending-connections.js';
 import { tryDetach } from '../try-detach.js';
-import { decodeStep, PROOF_BYTES, tunnelProof } from './relay-frames.js';
+import { decodeStep, PROBE_PADDING, PROOF_BYTES, tunnelProof } from './relay-frames.js';
 
 /** Per thread. A relayed link takes three: itself, its RPC channel and its stall channel. */
 export const TUNNELS_MAX = 256;
@@ -127,7 +127,7 @@ export class TunnelServer {
   #onProof(connId: ConnectionId, frame: Uint8Array): void {
     const { self, sockets, addressOf } = this.#options;
     const target = this.#authenticatedTarget(connId, frame);
-    if (target === self) sockets.write(connId, encodeAuthFrame(FRAME_AUTH_STEP));
+    if (target === self) sockets.write(connId, encodeAuthFrame(FRAME_AUTH_STEP, PROBE_PADDING));
     const address = target === null || target === self ? null : addressOf(target);
     if (target === null || address === null || !this.#hasCapacity()) return this.#close(connId);
     this.#requests.delete(connId);
@@ -142,8 +142,9 @@ export class TunnelServer {
 
   #authenticatedTarget(connId: ConnectionId, frame: Uint8Array): NodeId | null {
     const pending = this.#requests.get(connId);
-    const proof = decodeStep(frame, PROOF_BYTES);
-    if (pending === undefined || proof === null) return null;
+    const paddingBytes = pending?.request.target === this.#options.self ? PROBE_PADDING.length : 0;
+    const proof = decodeStep(frame, PROOF_BYTES + paddingBytes)?.subarray(0, PROOF_BYTES);
+    if (pending === undefined || proof === undefined) return null;
     const { request, nonce } = pending;
     const link = this.#options.linkFrom(request.nodeId, request.shard);
     if (link?.hasRelays !== true) return null;

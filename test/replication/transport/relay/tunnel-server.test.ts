@@ -17,6 +17,7 @@ import { VERSION_WITH_RELAYS } from '#src/replication/transport/peer-version.js'
 import {
   decodeTunnelRequest,
   encodeTunnelRequest,
+  PROBE_PADDING,
   tunnelProof,
 } from '#src/replication/transport/relay/relay-frames.js';
 import {
@@ -136,6 +137,16 @@ test('a target that refuses the connection closes the tunnel', async () => {
   target.close();
   assert.is(await open(), null);
   assert.is(server.tunnelCount, 0);
+});
+
+test('a probe of the direct route needs full-size packets in both directions', async () => {
+  const probe = { ...REQUEST, target: 2 };
+  assert.is(await open(probe), null);
+  const socket = await open(probe, (nonce) => {
+    const proof = tunnelProof(KEY, probe, nonce);
+    return encodeAuthFrame(FRAME_AUTH_STEP, Buffer.concat([proof, PROBE_PADDING]));
+  });
+  assert.ok((socket?.bytesRead ?? 0) > 3_000);
 });
 
 test('a target that does not read slows the sender down, and then gets every byte', async () => {
