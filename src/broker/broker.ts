@@ -595,6 +595,7 @@ class Broker implements RunningBroker {
       unready: () => {
         if (this.#clientDrain.isWaiting) return ['stopping: its clients are moving to other nodes'];
         if (!this.#readiness.isReady) return unreadyReasons(this.#state());
+        if (this.#readiness.isIsolated) return ['this node is not in contact with a quorum'];
         return unloadedReasons(this.#faults());
       },
       send: (to, message, bytes) => this.#links.sendControl(to, message, bytes),

@@ -8,6 +8,8 @@ import type { ControlPlane } from '../../control/control-plane.js';
 import { LEADER_NONE } from '../../base/units.js';
 
 const LEADERS_WAIT_MS = 5_000;
+/** Longer than an election, so that a failover does not take all nodes out of a load balancer. */
+const ISOLATED_MS = 5_000;
 
 export class Readiness {
   readonly #nodeId: NodeId;
@@ -20,6 +22,8 @@ export class Readiness {
   #registeredAtMs: MonotonicMs = Number.POSITIVE_INFINITY;
   /** The controller has been asked to unfence this node. */
   #isAnnounced = false;
+  /** Since when it has known no controller. */
+  #isolatedAtMs: MonotonicMs = Number.POSITIVE_INFINITY;
   #isReady = false;
   #isClosing = false;
 
@@ -38,6 +42,11 @@ export class Readiness {
   /** Ready, and every replica of this node is open. */
   get isComplete(): boolean {
     return this.#isReady && this.#unopened.every((count) => count === 0);
+  }
+
+  /** Whether the node has been without a quorum for a while. It stays ready for what still works. */
+  get isIsolated(): boolean {
+    return this.#clock.monotonicMs() - this.#isolatedAtMs > ISOLATED_MS;
   }
 
   /** Records a shard's progress. Returns the offset that all shards have reached. */
@@ -65,6 +74,8 @@ export class Readiness {
       return;
     }
     const nowMs = this.#clock.monotonicMs();
+    const isInContact = control.controllerId !== LEADER_NONE && !broker.isFenced;
+    this.#isolatedAtMs = isInContact ? Infinity : Math.min(this.#isolatedAtMs, nowMs);
     this.#registeredAtMs = Math.min(this.#registeredAtMs, nowMs);
     const hasFollowed = Math.min(...this.#reconciled) > broker.registeredAt;
     if (hasFollowed && !this.#isAnnounced) {

@@ -292,4 +292,18 @@ test('a node that was isolated or restarted is not relayed to', async () => {
   );
 });
 
+test('a node that is cut off from all others is not ready, and only that one', async () => {
+  await start(3, 1);
+  const statuses = async () => {
+    const responses = await Promise.all([1, 2, 3].map((id) => fetch(`${urlOf(id)}/readyz`)));
+    return responses.map(({ status }) => status).join();
+  };
+  cluster.cut(3);
+  await cluster.clock.advance(10_000);
+  assert.is(await statuses(), '200,200,503');
+  assert.match(await (await fetch(`${urlOf(3)}/readyz`)).text(), 'not in contact with a quorum');
+  cluster.heal();
+  await until('all to be ready', async () => (await statuses()) === '200,200,200');
+});
+
 test.run();

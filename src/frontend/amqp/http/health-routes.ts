@@ -52,9 +52,9 @@ export function protocolOf({ protocol, tls }: AdvertisedListener): string | null
 }
 
 function readiness(service: MainService): Failure | null {
-  const reasons = [...service.unready()];
-  if (service.controllerId() < 0) reasons.push('this node is not in contact with a quorum');
-  return reasons.length === 0 ? null : { reason: reasons.join('; ') };
+  const reasons = new Set(service.unready());
+  if (service.controllerId() < 0) reasons.add('this node is not in contact with a quorum');
+  return reasons.size === 0 ? null : { reason: [...reasons].join('; ') };
 }
 
 function alarms(service: MainService, nodeIds: readonly number[]): Failure | null {
