@@ -103,8 +103,6 @@ type Appended = {
   readonly logAppendTimeMs: WallMs;
 };
 
-const LOW_DISK = produceFailure('STORAGE_FULL', 'free disk space is below log.free.bytes.min');
-
 export class Partition implements LocalPartition {
   readonly group: PartitionKey;
   readonly topic: string;
@@ -294,7 +292,7 @@ export class Partition implements LocalPartition {
     if (replica.role !== 'leader') return produceFailure('NOT_LEADER', null);
     // The broker's own writes free space or finish what was accepted, so they use the headroom.
     if (replica.lacksSpace() && (options.isInternal !== true || isHistoryTopic(this.topic))) {
-      return LOW_DISK;
+      return this.#lowDiskRefusal();
     }
     const isHeld = options.isHeld === true && isHoldingTopic(this.topic);
     if (this.isInternal && options.isInternal !== true && !isHeld) {
@@ -323,7 +321,12 @@ export class Partition implements LocalPartition {
    */
   refusalOfMove(options: ProduceOptions): ProduceOutcome | null {
     const isExhausted = this.replica.lacksSpace(this.#space?.moveReserveBytes ?? 0);
-    return this.refusalOf(options) ?? (isExhausted ? LOW_DISK : null);
+    return this.refusalOf(options) ?? (isExhausted ? this.#lowDiskRefusal() : null);
+  }
+
+  #lowDiskRefusal(): ProduceOutcome {
+    const cause = `below log.free.bytes.min on node ${this.replica.lowVoters().join(', ')}`;
+    return produceFailure('STORAGE_FULL', `too few replicas have free disk space (${cause})`);
   }
 
   /** Why a queue's limits refuse this many records and bytes, or null. */

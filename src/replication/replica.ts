@@ -177,6 +177,10 @@ export class Replica {
     return this.#space.lacksSpace(freeBytes);
   }
 
+  lowVoters(): NodeId[] {
+    return this.#space.lowVoters();
+  }
+
   /**
    * Appends one validated batch: stamps its base offset and epoch in place and returns the offset.
    * Throws `NOT_LEADER`, `STORAGE_FULL` or `STORAGE_FAILED`; all three are definite.

@@ -41,6 +41,12 @@ export class SpaceRules {
     return withSpace.length < Math.min(voters.length, this.#followersNeeded);
   }
 
+  /** The voters that are low on disk space. */
+  lowVoters(): NodeId[] {
+    const nodeIds = this.#raft.voters.map(({ nodeId }) => nodeId);
+    return nodeIds.filter((nodeId) => this.#freeBytesOf(nodeId) !== Infinity);
+  }
+
   /** How far a follower whose log ends at `from` may be sent entries, up to `end`. */
   limitFor(nodeId: NodeId, from: Position, end: Position): Position {
     const { log, holdsClientData } = this.#options;

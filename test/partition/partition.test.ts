@@ -58,6 +58,7 @@ class Played {
   setMinInSync(): void {}
 
   lacksSpace = (): boolean => false;
+  lowVoters = (): number[] => [3];
 
   append(bytes: Buffer, start: number): number {
     if (this.failure !== null) throw this.failure;

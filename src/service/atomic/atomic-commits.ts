@@ -36,7 +36,7 @@ type Client = { readonly session: Session; readonly access: Access; readonly quo
 type Thread = { readonly coordinators: CoordinatorClient; readonly writer: OrderedWriter };
 
 const COMMITTED: CommitResult = { outcome: 'committed', isDuplicate: false };
-const NO_SPACE = 'too many transactions are pending, or disk space is low';
+const NO_SPACE = 'too many transactions are pending, or too few replicas have free disk space';
 const NO_COORDINATOR = 'the transaction coordinator is unavailable';
 const UNKNOWN: CommitResult = {
   outcome: 'unknown',

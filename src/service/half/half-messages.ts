@@ -87,7 +87,8 @@ export class HalfMessages {
       case 'full':
         throw new HalfMessageError(
           'full',
-          'too many half messages are undecided or unpublished, or disk space is low',
+          'too many half messages are undecided or unpublished, ' +
+            'or too few replicas have free disk space',
         );
       default:
         throw new HalfMessageError('unknown', `${owner} has no ${name}`);

@@ -88,7 +88,8 @@ export class TopicPublisher {
     const change = retainedChangeOf(publication, this.#thread.backend.clock.wallMs());
     const { kind } = await this.#thread.callRetained({ kind: 'set', ...change });
     if (kind !== 'full') return;
-    throw new LograftError('STORAGE_FULL', 'too many messages are retained, or disk space is low');
+    const text = 'too many messages are retained, or too few replicas have free disk space';
+    throw new LograftError('STORAGE_FULL', text);
   }
 
   #append({ topicId }: TopicImage, record: RecordInput, bytes: number, done: PublishDone): void {

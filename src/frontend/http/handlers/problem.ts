@@ -58,7 +58,7 @@ const PARTITION_PROBLEMS: Readonly<Record<PartitionError, readonly [number, stri
   NOT_ENOUGH_REPLICAS: [UNAVAILABLE, 'too few replicas are in sync (min.insync.replicas)'],
   TIMED_OUT: [UNAVAILABLE, 'timed out waiting for a quorum: the records may have been written'],
   QUEUE_FULL: [429, 'the queue is full'],
-  STORAGE_FULL: [507, 'the disk of the leader is full'],
+  STORAGE_FULL: [507, 'the records cannot be stored'],
   STORAGE_FAILED: [UNAVAILABLE, 'the disk of the leader has failed'],
 };
 
