@@ -249,6 +249,8 @@ export type ReplicaStatus = {
   readonly isQuiet: boolean;
   /** Base offset of a batch known to be corrupt on this node, or -1. */
   readonly damagedFrom: Offset;
+  /** On a leader, the followers that commits need and that have no space to catch up. */
+  readonly blockedBy?: readonly NodeId[];
   readonly failure: string | null;
 };
 

@@ -643,6 +643,7 @@ export class Partition implements LocalPartition {
 
   status(): ReplicaStatus {
     const { replica } = this;
+    const blockedBy = replica.blockingFollowers();
     return {
       group: this.group,
       topic: this.topic,
@@ -661,6 +662,7 @@ export class Partition implements LocalPartition {
       openPolls: this.#pollCount,
       isQuiet: replica.isQuiescent,
       damagedFrom: (this.log.prefix.damage ?? this.log.scrub.finding)?.offset ?? -1,
+      ...(blockedBy.length > 0 && { blockedBy }),
       failure: this.#failure ?? this.log.failure?.message ?? null,
     };
   }

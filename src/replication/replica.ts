@@ -177,6 +177,11 @@ export class Replica {
     return this.#space.lacksSpace(freeBytes);
   }
 
+  /** See {@link SpaceRules.blockingFollowers}. Empty on a follower. */
+  blockingFollowers(): NodeId[] {
+    return this.role === 'leader' ? this.#space.blockingFollowers() : [];
+  }
+
   lowVoters(): NodeId[] {
     return this.#space.lowVoters();
   }

@@ -8,7 +8,7 @@
  * fits its headroom.
  */
 import type { Position } from '../base/position.js';
-import type { NodeId } from '../base/units.js';
+import type { NodeId, Offset } from '../base/units.js';
 import { majorityOf } from '../raft/quorum.js';
 import type { RaftGroup } from '../raft/raft-group.js';
 import type { FollowerStatus } from '../raft/ready.js';
@@ -19,6 +19,8 @@ export class SpaceRules {
   minInSync = 1;
   readonly #raft: RaftGroup;
   readonly #options: ReplicaOptions;
+  /** By follower, the end of the batches that it was last denied. Allocated lazily. */
+  #withheld: Map<NodeId, Offset> | null = null;
 
   constructor(raft: RaftGroup, options: ReplicaOptions) {
     this.#raft = raft;
@@ -47,15 +49,31 @@ export class SpaceRules {
     return nodeIds.filter((nodeId) => this.#freeBytesOf(nodeId) !== Infinity);
   }
 
+  /** The followers that commits need, and that have no space for the batches they lack. */
+  blockingFollowers(): NodeId[] {
+    const withheld = this.#withheld;
+    if (withheld === null || !this.isAnyNodeLow) return [];
+    const active = this.#activeVoters();
+    return this.#raft
+      .followers()
+      .filter(({ id, match }) => match.offset < (withheld.get(id.nodeId) ?? -1))
+      .map(({ id }) => id.nodeId)
+      .filter((nodeId) => active.includes(nodeId) && this.#freeBytesOf(nodeId) !== Infinity)
+      .filter((nodeId) => this.#isNeeded(nodeId));
+  }
+
   /** How far a follower whose log ends at `from` may be sent entries, up to `end`. */
   limitFor(nodeId: NodeId, from: Position, end: Position): Position {
     const { log, holdsClientData } = this.#options;
     const freeBytes = this.#freeBytesOf(nodeId);
+    this.#withheld?.delete(nodeId);
     if (freeBytes === Infinity || holdsClientData !== true || from.offset === end.offset)
       return end;
     if (this.#isNeeded(nodeId) && log.extent(from.offset, end.offset).bytes <= freeBytes / 2) {
       return end;
     }
+    this.#withheld ??= new Map();
+    this.#withheld.set(nodeId, end.offset);
     const { offset } = from;
     const { length } = log.controlEntriesBetween(from, { offset, marks: end.marks });
     return { offset, marks: from.marks + length };

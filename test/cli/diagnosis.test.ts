@@ -1,4 +1,5 @@
 /** The problems and fixes that `lograft doctor` derives from status responses. */
+import { tmpdir } from 'node:os';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import {
@@ -7,6 +8,7 @@ import {
   withPeerReports,
 } from '#src/cli/cluster/cluster-status.js';
 import { type Diagnosis, diagnose } from '#src/cli/cluster/diagnosis.js';
+import { lowLocalDisks } from '#src/cli/cluster/local-disks.js';
 import type { NodeStatus, PartitionStatus } from '#src/cli/cluster/node-status.js';
 import { SecurityError } from '#src/client/errors.js';
 
@@ -126,6 +128,69 @@ test('corruption of the only replica is reported as unrepairable', () => {
     inSync: [1],
   });
   assert.match(alone.problems[0]?.help ?? '', /no other replica/);
+});
+
+const STOPPED: Observed = {
+  summary: { id: 1, pid: null, state: 'stopped', ...ADDRESSES },
+  response: null,
+};
+const LOW = node(3, { isDiskLow: true });
+
+function texts({ problems }: Diagnosis): string[][] {
+  return problems.map(({ kind, what, help }) => [kind, what, help]);
+}
+
+test('a follower without space to catch up is named, with every remedy', () => {
+  const observed = [STOPPED, node(2, { replicas: [{ ...SOUND, blockedBy: [3] }] }), LOW];
+  const help = 'start node 1, free space on node 3, or delete a topic: lograft topic delete TOPIC';
+  assert.equal(texts(judge(observed, { leader: -1 })).slice(2), [
+    ['no-leader', 'orders-0 has no leader: node 3 has no space to catch up', help],
+  ]);
+  assert.equal(texts(judge(observed, { leader: 2, inSync: [2, 3] })).slice(2), [
+    ['not-in-sync', 'orders-0 cannot commit: node 3 has no space to catch up', help],
+  ]);
+});
+
+test('a low follower that is behind needs space, not time', () => {
+  const helpOf = (first: Observed, inSync: number[]) =>
+    judge([first, node(2), LOW], { leader: 2, inSync }).problems.at(-1)?.help;
+  assert.is(helpOf(node(1), [2, 1]), 'free space on node 3');
+  assert.is(helpOf(STOPPED, [2]), 'free space on node 3, and start node 1');
+});
+
+test('a replica that stopped on a full disk needs no restart', () => {
+  for (const failure of ['open /data: no space left', 'cannot be written: ENOSPC']) {
+    const full = node(1, { replicas: [{ ...SOUND, failure }] });
+    assert.equal(
+      judge([full], { leader: -1, replicas: [1] }).problems.map(({ help }) => help),
+      ['free space on node 1; the replica then recovers by itself', 'free space on node 1'],
+    );
+  }
+});
+
+test('a low disk is reported with its largest topics', () => {
+  const sizes = [
+    ['a', 1],
+    ['b', 3],
+    ['c', 4],
+    ['b', 2],
+    ['d', 2],
+  ] as const;
+  const replicas = sizes.map(([topic, mib]) => ({ ...SOUND, topic, logBytes: mib << 20 }));
+  assert.is(
+    judge([node(1, { isDiskLow: true, replicas }), ...REST]).problems[0]?.what,
+    'its disk is almost full; largest topics: b (5.0 MiB), c (4.0 MiB), d (2.0 MiB)',
+  );
+});
+
+test('the full disk of a node that is down is reported', async () => {
+  const observed = [STOPPED, ...REST];
+  assert.equal([...(await lowLocalDisks(tmpdir(), observed, Infinity)).keys()], [1]);
+  assert.is((await lowLocalDisks(tmpdir(), observed, 0)).size, 0);
+  const status = { clusterId: 'c', controllerId: 2, nodes: [], topics: [] };
+  assert.equal(texts(diagnose('/data', status, observed, new Map([[1, 0]]))).slice(1), [
+    ['disk-full', 'its disk is full', 'free space on the disk of /data/node-1'],
+  ]);
 });
 
 test.run();

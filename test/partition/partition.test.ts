@@ -58,6 +58,7 @@ class Played {
   setMinInSync(): void {}
 
   lacksSpace = (): boolean => false;
+  blockingFollowers = (): number[] => [];
   lowVoters = (): number[] => [3];
 
   append(bytes: Buffer, start: number): number {

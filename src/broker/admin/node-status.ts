@@ -230,7 +230,7 @@ function describeTopic(
 
 function describeReplica(status: ReplicaStatus): object {
   const { group, topic, role, logEndOffset, highWatermark, leaderEpoch, failure } = status;
-  const { damagedFrom } = status;
+  const { damagedFrom, logBytes, blockedBy } = status;
   return {
     topic,
     topicId: group.topicId,
@@ -242,5 +242,7 @@ function describeReplica(status: ReplicaStatus): object {
     state: failure === null ? 'running' : 'failed',
     failure,
     damagedFrom,
+    logBytes,
+    blockedBy,
   };
 }

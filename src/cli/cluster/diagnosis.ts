@@ -1,8 +1,15 @@
 /** Derives problems and suggested fixes from the cluster status, for `lograft doctor`. Pure. */
 import type { NodeId } from '../../base/units.js';
 import type { CoordinatorFault } from '../../broker/admin/node-status.js';
+import { formatBytes } from '../output.js';
 import type { ClusterStatus, NodeState, Observed } from './cluster-status.js';
-import type { NodeStatus, RepairStatus, ReplicaStatus, TopicStatus } from './node-status.js';
+import type {
+  NodeStatus,
+  PartitionStatus,
+  RepairStatus,
+  ReplicaStatus,
+  TopicStatus,
+} from './node-status.js';
 
 export type ProblemKind =
   | 'node'
@@ -39,17 +46,38 @@ export type Diagnosis = {
 
 /** Stands for the data directory of another host in a suggested command. */
 const REMOTE_DIR = 'DATA_DIR';
+const LARGEST_TOPICS_MAX = 3;
+/** Nodes of every version report a failure only as text. */
+const NO_SPACE = /no space|ENOSPC|EDQUOT|quota exceeded/i;
 
-/** `dataDir` is null for an external cluster. `status` must include the internal topics. */
+/** What the responding nodes report about disk space. Partitions are keyed by name. */
+type Space = {
+  readonly low: readonly NodeId[];
+  readonly down: readonly NodeId[];
+  /** The followers that have no space to catch up, although commits need them. */
+  readonly blockedBy: ReadonlyMap<string, readonly NodeId[]>;
+  /** The nodes whose replica has stopped on a full disk. */
+  readonly failedOn: ReadonlyMap<string, readonly NodeId[]>;
+};
+
+/**
+ * `dataDir` is null for an external cluster. `status` must include the internal topics.
+ * `lowLocalDisks` has the free bytes of the local nodes that are down and low on disk space.
+ */
 export function diagnose(
   dataDir: string | null,
   status: ClusterStatus,
   observed: readonly Observed[],
+  lowLocalDisks: ReadonlyMap<NodeId, number> = new Map(),
 ): Diagnosis {
+  const space = spaceOf(observed);
   const problems = [
     ...observed.flatMap((one) => nodeProblems(dataDir, one, status.topics)),
+    ...[...lowLocalDisks].map(([node, freeBytes]) => localDiskProblem(dataDir, node, freeBytes)),
     ...linkProblems(observed),
-    ...status.topics.flatMap(topicProblems),
+    ...status.topics.flatMap(({ name, partitions }) =>
+      partitions.flatMap((partition) => partitionProblems(name, partition, space)),
+    ),
     ...(status.strays ?? []).map((name) => strayProblem(dataDir ?? REMOTE_DIR, name)),
   ];
   const repairs = observed
@@ -109,7 +137,9 @@ function nodeProblems(
   if (response?.isDiskLow === true) {
     const help =
       'free space there, drain a queue, or: lograft topic alter TOPIC -c retention.bytes=BYTES';
-    problems.push({ kind: 'disk-full', node, what: 'its disk is almost full', help });
+    const largest = largestTopics(response.replicas ?? []);
+    const what = `its disk is almost full${largest === '' ? '' : `; largest topics: ${largest}`}`;
+    problems.push({ kind: 'disk-full', node, what, help });
   }
   for (const fault of response?.coordinatorFaults ?? []) {
     problems.push(coordinatorProblem(dataDir ?? REMOTE_DIR, node, fault));
@@ -120,7 +150,9 @@ function nodeProblems(
     if (failure !== null) {
       const restart =
         dataDir === null ? 'restart the node' : `lograft kill ${node} && lograft start ${node}`;
-      const help = `check the disk, then: ${restart}`;
+      const help = NO_SPACE.test(failure)
+        ? `free space on node ${node}; the replica then recovers by itself`
+        : `check the disk, then: ${restart}`;
       problems.push({ kind: 'replica-failed', node, what: `${name} stopped: ${failure}`, help });
     } else if (damagedFrom >= 0) {
       const what = `${name} is damaged from offset ${damagedFrom} on`;
@@ -132,6 +164,24 @@ function nodeProblems(
     }
   }
   return problems;
+}
+
+function largestTopics(replicas: readonly ReplicaStatus[]): string {
+  const sizes = new Map<string, number>();
+  for (const { topic, logBytes = 0 } of replicas) {
+    if (logBytes > 0) sizes.set(topic, (sizes.get(topic) ?? 0) + logBytes);
+  }
+  return [...sizes]
+    .sort(([, a], [, b]) => b - a)
+    .slice(0, LARGEST_TOPICS_MAX)
+    .map(([topic, bytes]) => `${topic} (${formatBytes(bytes)})`)
+    .join(', ');
+}
+
+function localDiskProblem(dataDir: string | null, node: NodeId, freeBytes: number): Problem {
+  const state = freeBytes === 0 ? 'full' : `almost full: ${formatBytes(freeBytes)} free`;
+  const help = `free space on the disk of ${dataDir ?? REMOTE_DIR}/node-${node}`;
+  return { kind: 'disk-full', node, what: `its disk is ${state}`, help };
 }
 
 function coordinatorProblem(dataDir: string, node: NodeId, fault: CoordinatorFault): Problem {
@@ -184,19 +234,59 @@ function hasPeers({ topic, partition }: ReplicaStatus, topics: readonly TopicSta
   return (found?.replicas.length ?? 0) > 1;
 }
 
-function topicProblems({ name, partitions }: TopicStatus): Problem[] {
-  return partitions.flatMap(({ partition, leader, replicas, inSync }): Problem[] => {
-    const what = `${name}-${partition}`;
-    if (leader < 0) {
-      const help = 'start the nodes that are down; a majority of its replicas must run';
-      return [{ kind: 'no-leader', node: null, what: `${what} has no leader`, help }];
+function spaceOf(observed: readonly Observed[]): Space {
+  const blockedBy = new Map<string, readonly NodeId[]>();
+  const failedOn = new Map<string, readonly NodeId[]>();
+  for (const { summary, response } of observed) {
+    for (const replica of response?.replicas ?? []) {
+      const name = `${replica.topic}-${replica.partition}`;
+      if (replica.blockedBy !== undefined) blockedBy.set(name, replica.blockedBy);
+      if (!NO_SPACE.test(replica.failure ?? '')) continue;
+      failedOn.set(name, [...(failedOn.get(name) ?? []), summary.id]);
     }
-    const missing = replicas.filter((id) => !inSync.includes(id));
-    if (missing.length === 0) return [];
-    const behind = `${what} is behind on node ${missing.join(', ')}`;
-    const help = 'start the node if it is down, else wait: lograft status';
-    return [{ kind: 'not-in-sync', node: null, what: behind, help }];
-  });
+  }
+  const idsOf = (some: readonly Observed[]) => some.map(({ summary }) => summary.id);
+  const low = idsOf(observed.filter(({ response }) => response?.isDiskLow === true));
+  const down = idsOf(observed.filter(({ summary }) => summary.state !== 'running'));
+  return { low, down, blockedBy, failedOn };
+}
+
+function partitionProblems(topic: string, status: PartitionStatus, space: Space): Problem[] {
+  const { partition, leader, replicas, inSync } = status;
+  const name = `${topic}-${partition}`;
+  const kind = leader < 0 ? 'no-leader' : 'not-in-sync';
+  const problem = (what: string, help: string): Problem[] => [{ kind, node: null, what, help }];
+  const down = replicas.filter((id) => space.down.includes(id));
+  const start = down.length === 0 ? [] : [`start ${nodes(down)}`];
+  const blockers = space.blockedBy.get(name);
+  if (blockers !== undefined) {
+    const effect = leader < 0 ? 'has no leader' : 'cannot commit';
+    const remedies = [...start, `free space on ${nodes(blockers)}`].join(', ');
+    return problem(
+      `${name} ${effect}: ${nodes(blockers)} has no space to catch up`,
+      `${remedies}, or delete a topic: lograft topic delete TOPIC`,
+    );
+  }
+  if (leader < 0) {
+    const full = space.failedOn.get(name);
+    const help =
+      full === undefined
+        ? 'start the nodes that are down; a majority of its replicas must run'
+        : [`free space on ${nodes(full)}`, ...start].join(', and ');
+    return problem(`${name} has no leader`, help);
+  }
+  const missing = replicas.filter((id) => !inSync.includes(id));
+  if (missing.length === 0) return [];
+  const low = missing.filter((id) => space.low.includes(id));
+  const help =
+    low.length === 0
+      ? 'start the node if it is down, else wait: lograft status'
+      : [`free space on ${nodes(low)}`, ...start].join(', and ');
+  return problem(`${name} is behind on ${nodes(missing)}`, help);
+}
+
+function nodes(ids: readonly NodeId[]): string {
+  return `node ${ids.join(', ')}`;
 }
 
 function strayProblem(dataDir: string, name: string): Problem {

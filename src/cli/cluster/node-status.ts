@@ -79,6 +79,10 @@ export type ReplicaStatus = {
   readonly failure: string | null;
   /** Base offset of a corrupt batch on the node's disk; -1 if none is known. */
   readonly damagedFrom: number;
+  /** Missing in older versions. */
+  readonly logBytes?: number;
+  /** On a leader, the followers that commits need and that have no space to catch up. */
+  readonly blockedBy?: readonly NodeId[];
 };
 
 /** A completed repair of corrupt data. */

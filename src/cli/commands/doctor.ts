@@ -5,7 +5,8 @@
 import { backlogBlocks, readBacklogs } from '../cluster/backlog-report.js';
 import { describeCluster, observeAll } from '../cluster/cluster-status.js';
 import { type Diagnosis, diagnose } from '../cluster/diagnosis.js';
-import { findCluster, type LocateOptions } from '../cluster/locate.js';
+import { lowLocalDisks } from '../cluster/local-disks.js';
+import { clusterConfigOf, findCluster, type LocateOptions } from '../cluster/locate.js';
 import { EXIT, type Output, table } from '../output.js';
 
 type DoctorOptions = LocateOptions & { readonly backlogs: boolean };
@@ -13,7 +14,10 @@ type DoctorOptions = LocateOptions & { readonly backlogs: boolean };
 export async function doctor(output: Output, options: DoctorOptions): Promise<number> {
   const { dataDir, state } = await findCluster(options);
   const observed = await output.progress(() => 'querying nodes', observeAll(state));
-  const diagnosis = diagnose(dataDir, describeCluster(dataDir, state, observed), observed);
+  const lowDisks =
+    dataDir === null ? undefined : await lowLocalDisks(dataDir, observed, await lowBytes(options));
+  const status = describeCluster(dataDir, state, observed);
+  const diagnosis = diagnose(dataDir, status, observed, lowDisks);
   const hasResponded = observed.some(({ response }) => response !== null);
   const report =
     options.backlogs && hasResponded
@@ -25,6 +29,11 @@ export async function doctor(output: Output, options: DoctorOptions): Promise<nu
     blocks.join('\n\n'),
   );
   return diagnosis.isWell ? EXIT.done : EXIT.failed;
+}
+
+/** log.free.bytes.min, or 0 if the configuration is not known. */
+async function lowBytes(options: LocateOptions): Promise<number> {
+  return (await clusterConfigOf(options))?.settings['log.free.bytes.min'] ?? 0;
 }
 
 function diagnosisText({ isWell, problems, repairs }: Diagnosis): string {

@@ -2,10 +2,13 @@
  * What a shard knows about free disk space: its own node's, which it measures, and that of the
  * other nodes, which they announce. Shard thread.
  */
-import type { NodeId } from '../../base/units.js';
+import type { MonotonicMs, NodeId } from '../../base/units.js';
+import type { Partition } from '../partition.js';
 import type { ShardOptions } from './shard-options.js';
 
 const LAST_RESERVE_BYTES_MAX = 1024 ** 3;
+const WARNING_INTERVAL_MS = 30_000;
+const NAMED_PARTITIONS_MAX = 10;
 
 /** Moves and cleaning leave this much of the headroom to acks, snapshots and control entries. */
 export function lastReserveBytes(freeBytesMin: number): number {
@@ -19,6 +22,7 @@ export class ShardSpace {
   readonly lowDisks = new Map<NodeId, number>();
   readonly moveReserveBytes: number;
   readonly #options: Options;
+  #nextWarningMs: MonotonicMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: Options) {
     this.#options = options;
@@ -47,5 +51,25 @@ export class ShardSpace {
     if (wasLow) logger.info(fields, 'disk has free space again: produce is accepted');
     else logger.error(fields, 'disk almost full: produce is refused');
     return true;
+  }
+
+  /** Logs the partitions that commit nothing because a follower has no space to catch up. */
+  maybeWarnOfBlocked(nowMs: MonotonicMs, partitions: Iterable<Partition>): void {
+    if (this.lowDisks.size === 0 || nowMs < this.#nextWarningMs) return;
+    const blocked = new Map<NodeId, string[]>();
+    for (const { replica, topic, group } of partitions) {
+      for (const nodeId of replica.blockingFollowers()) {
+        if (!blocked.has(nodeId)) blocked.set(nodeId, []);
+        blocked.get(nodeId)?.push(`${topic}-${group.partition}`);
+      }
+    }
+    for (const [follower, names] of blocked) {
+      this.#nextWarningMs = nowMs + WARNING_INTERVAL_MS;
+      this.#options.logger.warn(
+        { follower, count: names.length, partitions: names.slice(0, NAMED_PARTITIONS_MAX) },
+        `partitions cannot commit, because node ${follower} has no space to catch up: ` +
+          `start the nodes that are down, free space on node ${follower}, or delete a topic`,
+      );
+    }
   }
 }

@@ -426,6 +426,7 @@ export class Shard {
     this.#nextDiskCheckMs = nowMs + DISK_CHECK_MS;
     if (this.#space.isLow || this.#isDiskHung) this.#transferLeaderships();
     if (this.#space.isLow) this.#laggingTrims.step(this.#awake);
+    this.#space.maybeWarnOfBlocked(nowMs, this.#awake);
     if (!hasChanged || this.#space.isLow) return;
     for (const { replica } of this.#partitions.values()) replica.onSpaceAvailable();
   }

@@ -62,6 +62,7 @@ export class Fixture {
     inSync: () => [1],
     setMinInSync: () => {},
     lacksSpace: () => false,
+    blockingFollowers: () => [],
     confirmLeadership: (done: (isConfirmed: boolean) => void) => done(true),
     append: (bytes: Uint8Array, start: number, length: number) => {
       stampLeader(bytes, start, this.endOffset, 1);
