@@ -9,6 +9,7 @@ import type { ProcessId } from '../../broker/node/processes.js';
 import { liveNodes } from '../cluster/cluster-file.js';
 import { describeCluster, observeAll } from '../cluster/cluster-status.js';
 import { type LocatedCluster, locateCluster, runningNodes } from '../cluster/locate.js';
+import { checkSpaceWithout } from '../cluster/restart-space.js';
 import { stopWithDraining } from '../cluster/shutdown.js';
 import { EXIT, type Output } from '../output.js';
 import { findTarget, type TargetOptions } from './signal.js';
@@ -41,7 +42,7 @@ export async function restart(
   const cluster = await locateCluster(options);
   runningNodes(cluster);
   const observed = await observeAll(cluster.state);
-  const { controllerId } = describeCluster(cluster.dataDir, cluster.state, observed);
+  const { controllerId, topics } = describeCluster(cluster.dataDir, cluster.state, observed);
   const ids =
     target === undefined
       ? everyNode(cluster, controllerId)
@@ -50,10 +51,16 @@ export async function restart(
     // Only the other nodes can tell whether a restarted one has caught up.
     if (accessError !== undefined && ids.some((id) => id !== summary.id)) throw accessError;
   }
+  for (const id of ids) {
+    // Up front, so that a rolling restart is not refused halfway.
+    checkOthers(cluster, id);
+    checkSpaceWithout(id, topics, observed);
+  }
   const restarted: { node: NodeId; pid: number }[] = [];
   for (const id of ids) {
     const before = await locateCluster(options);
     checkOthers(before, id);
+    if (restarted.length > 0) checkSpaceWithout(id, topics, await observeAll(before.state));
     await stopNode(output, before, id);
     const starting = startNode(await locateCluster(options), id, {
       timeoutMs: options.timeout * 1000,
