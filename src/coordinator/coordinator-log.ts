@@ -28,6 +28,8 @@ export type CoordinatorLog = {
    * still succeed, so a state machine must itself refuse new message bodies.
    */
   lacksSpace?(freeBytes?: number): boolean;
+  /** The end of the headroom, which is kept for acks, snapshots and control entries. */
+  readonly reserveBytes?: number;
   /** Appends the records as one batch with acks=all, or rejects them, before it returns. */
   append(
     records: readonly CoordinatorRecord[],

@@ -39,6 +39,7 @@ export function coordinatorLogOf(partition: Partition, access: LogAccess): Coord
       return partition.replica.logEnd.offset;
     },
     lacksSpace: (freeBytes) => partition.replica.lacksSpace(freeBytes),
+    reserveBytes: partition.reserveBytes,
     append: (records, done, producer) => {
       const timestamp = clock.wallMs();
       const header = producer && { ...producer, attributes: TRANSACTIONAL_BIT, baseSequence: 0 };

@@ -13,6 +13,8 @@ import { BYTES_PER_STEP } from '../base/work-budget.js';
 import type { RecordHeader } from '../records/record-writer.js';
 
 export const DELIVER_AT_HEADER = 'lograft-deliver-at';
+/** Precedes the names of a message's own headers while it is held. Part of a disk format. */
+export const HELD_HEADER_PREFIX = ':';
 export const DELAY_HEADER = 'lograft-delay-ms';
 export const PRIORITY_HEADER = 'lograft-priority';
 export const TTL_HEADER = 'lograft-ttl-ms';

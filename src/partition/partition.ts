@@ -16,6 +16,7 @@ import type { Disk } from '../log/disk/disk.js';
 import type { PartitionLog } from '../log/partition-log.js';
 import { BATCH_HEADER_BYTES, type BatchHeader, CONTROL_BIT, codecOf } from '../records/batch.js';
 import type { RecordSummary } from '../records/record-scanner.js';
+import { hasOnlyRetainedClears } from '../records/retained-clear.js';
 import { type AbortedTransaction, readMarker } from '../records/transaction-marker.js';
 import type { Replica } from '../replication/replica.js';
 import {
@@ -95,6 +96,10 @@ export type PartitionOptions = {
 };
 
 type Done = (outcome: ProduceOutcome) => void;
+
+/** A symbol, so that only the partition's own check of a batch can set it. */
+const IS_CLEAR = Symbol('the batch only clears retained messages');
+type Admission = ProduceOptions & { readonly [IS_CLEAR]?: true };
 
 /** Where a batch was appended. A duplicate's append time is unknown: -1. */
 type Appended = {
@@ -185,23 +190,32 @@ export class Partition implements LocalPartition {
     try {
       const codec = length < BATCH_HEADER_BYTES ? 0 : codecOf(bytes, start);
       const targetCodec = this.isInternal || this.#rules.codec === codec ? null : this.#rules.codec;
+      const isClear =
+        codec === 0 && this.replica.lacksSpace() && this.#isRetainedClear(bytes, start, length);
+      const admission: Admission = isClear ? { ...options, [IS_CLEAR]: true } : options;
       if (codec === 0 && targetCodec === null && this.#codecQueue.isEmpty) {
-        this.#admit(bytes, start, length, null, options, done);
+        this.#admit(bytes, start, length, null, admission, done);
       } else {
-        this.#enqueue(bytes.subarray(start, start + length), targetCodec, options, done);
+        this.#enqueue(bytes.subarray(start, start + length), targetCodec, admission, done);
       }
     } catch (error) {
       throw failStop(error);
     }
   }
 
+  #isRetainedClear(bytes: Uint8Array, start: number, length: number): boolean {
+    if (this.isInternal) return false;
+    const batch = checkIncoming(bytes, start, length, this.#rules, this.#clock.wallMs(), null);
+    return !isRejection(batch) && hasOnlyRetainedClears(bytes, start);
+  }
+
+  /** The end of the headroom, which moves and retained clears leave to acks and snapshots. */
+  get reserveBytes(): number {
+    return this.#space?.moveReserveBytes ?? 0;
+  }
+
   /** For a batch that has to be decompressed or recompressed, or that follows such a batch. */
-  #enqueue(
-    batch: Uint8Array,
-    targetCodec: number | null,
-    options: ProduceOptions,
-    done: Done,
-  ): void {
+  #enqueue(batch: Uint8Array, targetCodec: number | null, options: Admission, done: Done): void {
     const refusal = this.refusalOf(options);
     if (refusal !== null) return done(refusal);
     // max.message.bytes applies to the batch as it will be stored.
@@ -224,7 +238,7 @@ export class Partition implements LocalPartition {
     start: number,
     length: number,
     summary: RecordSummary | null,
-    options: ProduceOptions,
+    options: Admission,
     done: Done,
   ): void {
     const refusal = this.refusalOf(options);
@@ -286,12 +300,13 @@ export class Partition implements LocalPartition {
   }
 
   /** Why an append is impossible now, or null. These errors are definite. */
-  refusalOf(options: ProduceOptions): ProduceOutcome | null {
+  refusalOf(options: Admission): ProduceOutcome | null {
     const { replica } = this;
     if (this.#failure !== null) return produceFailure('STORAGE_FAILED', this.#failure);
     if (replica.role !== 'leader') return produceFailure('NOT_LEADER', null);
+    const lacksSpace = replica.lacksSpace(options[IS_CLEAR] ? this.reserveBytes : Infinity);
     // The broker's own writes free space or finish what was accepted, so they use the headroom.
-    if (replica.lacksSpace() && (options.isInternal !== true || isHistoryTopic(this.topic))) {
+    if (lacksSpace && (options.isInternal !== true || isHistoryTopic(this.topic))) {
       return this.#lowDiskRefusal();
     }
     const isHeld = options.isHeld === true && isHoldingTopic(this.topic);
@@ -320,7 +335,7 @@ export class Partition implements LocalPartition {
    * from being trimmed, so moves may use most of the headroom.
    */
   refusalOfMove(options: ProduceOptions): ProduceOutcome | null {
-    const isExhausted = this.replica.lacksSpace(this.#space?.moveReserveBytes ?? 0);
+    const isExhausted = this.replica.lacksSpace(this.reserveBytes);
     return this.refusalOf(options) ?? (isExhausted ? this.#lowDiskRefusal() : null);
   }
 

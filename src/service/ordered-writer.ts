@@ -3,6 +3,7 @@
  *
  * A partition has one batch in flight, and what arrives meanwhile forms the next one. So nothing
  * overtakes a batch that is retried, or that is halved to find the records that a limit refuses.
+ * Only the clear of a retained message overtakes other publishers' writes that wait for disk space.
  */
 import { formatPartitionKey, type PartitionKey } from '../base/partition-key.js';
 import type { MonotonicMs, TopicId } from '../base/units.js';
@@ -10,6 +11,7 @@ import { recordChecksum } from '../native/checksum.js';
 import { INTERNAL_ERROR_TEXT } from '../observability/error-boundary.js';
 import type { PartitionError, ProduceOutcome } from '../partition/access.js';
 import { encodeBatch, type RecordInput } from '../records/batch.js';
+import { isRetainedClear } from '../records/retained-clear.js';
 import type { Backend } from './backend.js';
 
 const BATCH_BYTES_MAX = 512 * 1024;
@@ -40,6 +42,8 @@ export type OrderedWrite = {
   readonly rest?: readonly RecordInput[];
   readonly bytes: number;
   deadlineMs: MonotonicMs;
+  /** Identifies the writes that this one never overtakes. Without it, it overtakes none. */
+  readonly publisher?: object;
   /** Called whenever low disk space holds the write back. Returns its new deadline. */
   readonly onLowDisk?: ((deadlineMs: MonotonicMs) => MonotonicMs) | undefined;
   /** Runs once per partition. */
@@ -131,7 +135,7 @@ export class OrderedWriter {
     this.#backend.leader(backlog.key).produce(batch, 0, length, options, (outcome) => {
       const { error } = outcome;
       this.#inFlightBytes -= length;
-      if (error === 'STORAGE_FULL') return this.#awaitSpace(backlog, outcome);
+      if (error === 'STORAGE_FULL') return this.#awaitSpace(backlog, count, outcome);
       const nowMs = clock.monotonicMs();
       if (error !== null && TRANSIENT.includes(error) && nowMs < deadlineMs) {
         // Otherwise each new write would extend the wait of those before it.
@@ -148,20 +152,34 @@ export class OrderedWriter {
   }
 
   /** Each write waits until its own deadline, which its publisher may extend. */
-  #awaitSpace(backlog: Backlog, refusal: WriteResult): void {
+  #awaitSpace(backlog: Backlog, count: number, refusal: WriteResult): void {
     const { clock } = this.#backend;
     const nowMs = clock.monotonicMs();
     const expired: OrderedWrite[] = [];
+    // Clears may use the headroom, so they get a batch of their own, unless this was one.
+    const mayOvertake = !backlog.writes.slice(0, count).every(isClear);
+    const clears: OrderedWrite[] = [];
+    const waiting = new Set<object | undefined>();
     for (const write of backlog.writes.splice(0)) {
       write.deadlineMs = write.onLowDisk?.(write.deadlineMs) ?? write.deadlineMs;
-      (nowMs < write.deadlineMs ? backlog.writes : expired).push(write);
+      if (mayOvertake && isClear(write) && !waiting.has(write.publisher)) clears.push(write);
+      else if (nowMs >= write.deadlineMs) expired.push(write);
+      else {
+        backlog.writes.push(write);
+        waiting.add(write.publisher);
+      }
+    }
+    if (clears.length > 0) {
+      for (const write of [...clears, ...backlog.writes.splice(0)]) backlog.writes.push(write);
+      backlog.countMax = clears.length;
     }
     const name = formatPartitionKey(backlog.key);
     if (backlog.writes.length === 0 && this.#backlogs.get(name) === backlog) {
       this.#backlogs.delete(name);
     }
     for (const write of expired) write.done(refusal, backlog.key);
-    clock.after(LOW_DISK_RETRY_MS, () => this.#resume(backlog));
+    if (clears.length > 0) this.#resume(backlog);
+    else clock.after(LOW_DISK_RETRY_MS, () => this.#resume(backlog));
   }
 
   /** Halves the batch until the record that cannot be encoded fails alone. */
@@ -198,6 +216,10 @@ export class OrderedWriter {
       this.#watchDeletions();
     });
   }
+}
+
+function isClear({ publisher, record }: OrderedWrite): boolean {
+  return publisher !== undefined && isRetainedClear(record);
 }
 
 /** `count` is the number of writes. */

@@ -150,8 +150,9 @@ export class Cluster {
     this.#node(nodeId).syncMs = syncMs;
   }
 
-  fillDisk(nodeId: number | null): void {
-    this.#node(nodeId).freeBytes = this.#chosen.settings['log.free.bytes.min'] / 2;
+  /** `freeBytes` is not part of the public API. */
+  fillDisk(nodeId: number | null, freeBytes?: number): void {
+    this.#node(nodeId).freeBytes = freeBytes ?? this.#chosen.settings['log.free.bytes.min'] / 2;
   }
 
   /** Not part of the public API. */

@@ -9,6 +9,8 @@
  */
 import type { Deadline } from '../../base/deadlines.js';
 import type { CoordinatorLog } from '../../coordinator/coordinator-log.js';
+import { hasOnlyRetainedClears } from '../../records/retained-clear.js';
+import { HELD_HEADER_PREFIX } from '../attributes.js';
 import type { SubscriptionPartition } from '../dispatcher-calls.js';
 import type { HalfParts } from '../half/half-environment.js';
 import type { HalfChange } from '../half/half-records.js';
@@ -89,13 +91,21 @@ export class Committer {
       return respond(UNAVAILABLE);
     }
     const size = sizeOf(call);
-    if (!this.#makeSpace(size)) respond({ kind: 'full' });
+    if (this.#lacksDiskSpace(call) || !this.#makeSpace(size)) respond({ kind: 'full' });
     else if (call.acks.length === 0) this.#decide(call, respond);
     else this.#prepare(call, size, respond);
   }
 
+  /** Acks need no space, and clears of retained messages may use the headroom. */
+  #lacksDiskSpace({ sends }: CommitCall): boolean {
+    const log = this.#log;
+    if (!log.lacksSpace?.()) return false;
+    const bodies = sends.flatMap((lane) => lane.bodies);
+    if (!bodies.every((body) => hasOnlyRetainedClears(body, 0, HELD_HEADER_PREFIX))) return true;
+    return bodies.length > 0 && log.lacksSpace(log.reserveBytes ?? 0);
+  }
+
   #makeSpace({ operations, bytes }: Size): boolean {
-    if (bytes > 0 && this.#log.lacksSpace?.()) return false;
     const table = this.#table;
     const { commitsMax, operationsMax, bytesMax, outcomesMax } = this.#parts.commitLimits;
     if (table.outcomes.size >= outcomesMax) this.#evictOutcomes();

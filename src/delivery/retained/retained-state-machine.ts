@@ -29,7 +29,7 @@ export class RetainedStateMachine implements KeyedStateMachine<RetainedChange> {
   readonly #context: StateMachineContext<RetainedChange>;
   readonly #clock: Clock;
   readonly #limits: RetainedLimits;
-  readonly #log: Pick<CoordinatorLog, 'lacksSpace'>;
+  readonly #log: Pick<CoordinatorLog, 'lacksSpace' | 'reserveBytes'>;
   readonly #store = new RetainedStore();
   /** The last change of each name that is appended and not yet committed. */
   readonly #pending = new LongKeyMap<RetainedChange>();
@@ -41,7 +41,7 @@ export class RetainedStateMachine implements KeyedStateMachine<RetainedChange> {
     context: StateMachineContext<RetainedChange>,
     clock: Clock,
     limits: RetainedLimits,
-    log: Pick<CoordinatorLog, 'lacksSpace'> = {},
+    log: Pick<CoordinatorLog, 'lacksSpace' | 'reserveBytes'> = {},
   ) {
     this.#log = log;
     this.#context = context;
@@ -135,11 +135,17 @@ export class RetainedStateMachine implements KeyedStateMachine<RetainedChange> {
     } else if (call.kind === 'set-fenced') {
       if (this.#tokens.get(call.writer) === call.token) this.#tokens.delete(call.writer);
       else decided.set(call, { kind: 'fenced' });
-    } else if (call.kind === 'set' && call.body !== null && this.#log.lacksSpace?.()) {
+    } else if (call.kind === 'set' && this.#lacksSpaceFor(call)) {
       // Even a replacement grows the log. Wills are exempt, because their move is committed.
       decided.set(call, { kind: 'full' });
     }
     return decided.has(call) ? [] : changesIn(call);
+  }
+
+  /** A clear may use the headroom as far as its empty message may, so that both succeed. */
+  #lacksSpaceFor({ body }: RetainedChange): boolean {
+    const log = this.#log;
+    return log.lacksSpace?.(body === null ? (log.reserveBytes ?? 0) : Infinity) === true;
   }
 
   /** Requests in flight, one per thread, may together exceed the limits by their size. */

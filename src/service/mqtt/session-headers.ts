@@ -2,9 +2,9 @@
 import { lastHeader, headerText } from '../../delivery/attributes.js';
 import type { Qos } from '../../delivery/mqtt/session-calls.js';
 import type { RecordHeader } from '../../records/record-writer.js';
+import { RETAIN_HEADER } from '../../records/retained-clear.js';
 
 const QOS_HEADER = 'mqtt-qos';
-const RETAIN_HEADER = 'mqtt-retain';
 /** The publisher's client id, if it has a subscription with No Local. */
 const ORIGIN_HEADER = 'mqtt-origin';
 

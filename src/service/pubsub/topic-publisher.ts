@@ -98,6 +98,7 @@ export class TopicPublisher {
       record,
       bytes,
       deadlineMs,
+      publisher: this,
       done: (result: WriteResult) => done(errorOf(result)),
     };
     this.#thread.writer.add({ topicId, partition: 0 }, write);

@@ -11,12 +11,11 @@
 import { asBuffer } from '../../base/as-buffer.js';
 import type { PartitionKey } from '../../base/partition-key.js';
 import type { Offset, TopicId, WallMs } from '../../base/units.js';
-import { DELIVER_AT_HEADER } from '../../delivery/attributes.js';
+import { DELIVER_AT_HEADER, HELD_HEADER_PREFIX } from '../../delivery/attributes.js';
 import type { RecordHeader, RecordInput } from '../../records/record-writer.js';
 import type { LogRecord } from '../../records/records.js';
 
 const KEY_HEADER = 'key';
-const HEADER_PREFIX = ':';
 
 /** `createdAt` is the metadata offset of the topic's creation. */
 export type HeldTarget = PartitionKey & { readonly createdAt: Offset };
@@ -33,7 +32,7 @@ export function heldRecord(
     headers: [
       { key: DELIVER_AT_HEADER, value: Buffer.from(String(dueAtMs)) },
       { key: KEY_HEADER, value: typeof key === 'string' ? Buffer.from(key) : key },
-      ...headers.map((header) => ({ key: HEADER_PREFIX + header.key, value: header.value })),
+      ...headers.map((header) => ({ key: HELD_HEADER_PREFIX + header.key, value: header.value })),
     ],
     timestamp,
   };
@@ -56,5 +55,5 @@ export function originalKey(held: LogRecord): Uint8Array | null {
 export function originalHeaders(held: LogRecord): RecordHeader[] {
   return held.headers
     .slice(2)
-    .map(({ key, value }) => ({ key: key.slice(HEADER_PREFIX.length), value }));
+    .map(({ key, value }) => ({ key: key.slice(HELD_HEADER_PREFIX.length), value }));
 }
