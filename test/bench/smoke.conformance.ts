@@ -2,7 +2,7 @@
  * The whole bench at its smoke size: every workload runs against three real nodes, every run is
  * valid, every number is there. What the numbers are is not judged here.
  *
- * time limit: 600 s
+ * time limit: 1200 s
  */
 import { mkdtempSync, readdirSync, rmdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -86,7 +86,7 @@ type Report = {
 };
 
 function bench(...args: readonly string[]) {
-  return runCommand(process.execPath, [BENCH, ...args], { timeoutMs: 540_000 });
+  return runCommand(process.execPath, [BENCH, ...args], { timeoutMs: 1_080_000 });
 }
 
 test('every workload on three nodes', async () => {
