@@ -7,9 +7,11 @@
  */
 import type { TimerClock, CancelTimer } from '../base/clock.js';
 import { failStop } from '../base/fail-stop.js';
+import { explainFullDisk } from '../base/full-disk.js';
 import type { VoterId } from '../base/partition-key.js';
 import { PEER_OUTBOUND_BYTES_MAX } from '../base/limits.js';
 import { Prng } from '../base/prng.js';
+import { isCausedByNoSpace } from '../base/resource-exhaustion.js';
 import { LEADER_NONE, type NodeId } from '../base/units.js';
 import { randomUuid } from '../base/uuid.js';
 import type { ControlEvents, ControlPlane } from '../control/control-plane.js';
@@ -94,6 +96,8 @@ import { MainService } from '../service/service.js';
 import { packageVersion } from '../config/package-version.js';
 import { loadNodeTls, type NodeTls } from './runtime/node-tls.js';
 import { EMPTY_IMAGE } from '../control/image/image.js';
+import { FEATURE_LEVEL_START_RESERVE } from '../control/image/records.js';
+import { StartReserve } from './node/start-reserve.js';
 import { NodeUsers } from './authentication/node-users.js';
 import { startupUsers } from './authentication/startup-users.js';
 import { newUsageMemory } from '../security/quota/usage-table.js';
@@ -132,7 +136,8 @@ const REAL_PARTS: BrokerParts = {
 
 /**
  * Starts a broker on its directory and ports; resolves when it listens. It becomes ready by itself.
- * @throws LograftError DIRECTORY_LOCKED, DIRECTORY_FOREIGN, ADDRESS_IN_USE, STORAGE_FAILED
+ * @throws LograftError DIRECTORY_LOCKED, DIRECTORY_FOREIGN, ADDRESS_IN_USE, STORAGE_FAILED,
+ * STORAGE_FULL
  */
 export async function startBroker(
   config: BrokerConfig,
@@ -142,14 +147,15 @@ export async function startBroker(
   const node = await withListenAddresses(config.node);
   const tls = await loadNodeTls(config);
   const initialUsers = await InitialUsers.load(config.cluster.security.initialUsers);
-  const directory = parts.openDirectory(config.nodeDir);
+  let directory: NodeDirectory | undefined;
   try {
+    directory = parts.openDirectory(config.nodeDir);
     return new Broker({ ...config, node }, directory, initialUsers, parts, tls);
   } catch (error) {
     // No partition has been opened yet, so the previous shutdown still counts as clean.
-    if (directory.isCleanStop) directory.markClean();
-    directory.release();
-    throw error;
+    if (directory?.isCleanStop === true) directory.markClean();
+    directory?.release();
+    throw explainFullDisk(error, config.nodeDir);
   }
 }
 
@@ -164,6 +170,7 @@ class Broker implements RunningBroker {
   readonly #logger: ThreadLogger;
   readonly #metered: MeteredDisk;
   readonly #disk: WriteBehind;
+  readonly #reserve: StartReserve;
   readonly #counters: ShardCounters;
   readonly reportError: ReportError;
   readonly #loop: LoopMeter;
@@ -227,6 +234,8 @@ class Broker implements RunningBroker {
     this.#loop = new LoopMeter(this.#counters);
     this.#metered = machine.disk(this.#counters, this.#logger);
     this.#disk = this.#metered.disk;
+    const freeBytesMin = cluster.settings['log.free.bytes.min'];
+    this.#reserve = new StartReserve(this.#disk, config.nodeDir, freeBytesMin);
     this.#repairs = new Repairs(clock, this.#logger, this.#counters);
     this.#meta = loadIdentity(this.#disk, config, this.#reportIdentityRepair);
     this.#lost = this.#openLostDirectories();
@@ -489,7 +498,14 @@ class Broker implements RunningBroker {
       this.#balancer.tick(this.#control.image, this.#control.leaders);
       this.#updateReadiness(this.#control);
       if (this.#readiness.isComplete) this.#directory.clearLossMarkers();
+      this.#tickReserve(this.#control);
     }
+  }
+
+  #tickReserve({ image }: ControlPlane): void {
+    // No topic can be deleted until the metadata log has recovered, which takes space.
+    if (isCausedByNoSpace(this.#metadata?.log.failure)) this.#reserve.release();
+    else if (image.featureLevel >= FEATURE_LEVEL_START_RESERVE) this.#reserve.tick();
   }
 
   #updateReadiness(control: ControlPlane): void {

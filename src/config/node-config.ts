@@ -3,10 +3,11 @@
  * with what `up` validated, even if cluster.yml changes later. This module avoids the YAML parser
  * and the schema, which would cost each broker 30 MB.
  */
-import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, renameSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { LograftError } from '../base/errors.js';
+import { writeUsingReserve } from './write-using-reserve.js';
 import type { NodeId } from '../base/units.js';
 import { peerHost } from './addresses.js';
 import type { BrokerConfig, ClusterConfig } from './config.js';
@@ -63,7 +64,7 @@ export function writeResolvedConfig(cluster: ClusterConfig): void {
   };
   const path = resolvedConfigFile(cluster.dataDir);
   mkdirSync(cluster.dataDir, { recursive: true });
-  writeFileSync(`${path}.tmp`, `${JSON.stringify(resolved, null, 2)}\n`);
+  writeUsingReserve(`${path}.tmp`, `${JSON.stringify(resolved, null, 2)}\n`);
   renameSync(`${path}.tmp`, path);
 }
 

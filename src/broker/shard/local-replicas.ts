@@ -15,6 +15,7 @@ import { isResourceExhausted } from '../../base/resource-exhaustion.js';
 import type { TopicId } from '../../base/units.js';
 import type { LocalReplica } from '../../control/reconcile.js';
 import type { Disk, DiskFile, SyncDone } from '../../log/disk/disk.js';
+import { attemptIo } from '../../log/disk/storage-error.js';
 import { withFolderSuffix } from '../../log/checkpoint/folder-name.js';
 import { folderOwner, moveAside } from '../../log/recovery/recovery-state.js';
 import type { Logger } from '../../observability/logger.js';
@@ -161,6 +162,20 @@ export class LocalReplicas {
         if (error === null) this.#removing.delete(key);
         done(error);
       });
+    });
+  }
+
+  /**
+   * Frees the space of a removal that the WALs cannot record yet, since they may need that space.
+   * The empty directory stays, so that the next start repeats the removal.
+   */
+  deleteFiles(group: PartitionKey): void {
+    const aside = this.#removing.get(formatPartitionKey(group));
+    if (aside === undefined) return;
+    attemptIo(() => {
+      for (const name of this.#disk.list(aside)) {
+        this.#disk.removeTreeLater(`${aside}/${name}`, () => {});
+      }
     });
   }
 

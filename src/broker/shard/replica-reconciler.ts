@@ -331,13 +331,15 @@ export class ReplicaReconciler {
    */
   #removeFromWals(replica: LocalReplica): void {
     if (this.#isClosed) return;
-    const { wal, batches } = this.#options;
+    const { wal, batches, local } = this.#options;
     wal.remove(replica);
     batches?.remove(replica);
     const finish = (error: Error | null): void => {
+      if (this.#isClosed) return;
+      if (error === null) return this.#finish(replica);
       // A WAL error is also reported to the partitions that depend on it.
-      if (error !== null) this.#unrecorded.push(replica);
-      else if (!this.#isClosed) this.#finish(replica);
+      this.#unrecorded.push(replica);
+      local.deleteFiles(replica);
     };
     wal.flush((error) => {
       if (error === null && batches !== undefined) batches.commit(finish);

@@ -2,10 +2,11 @@
  * DIR/cluster.json: the processes, ports and launch options of a local cluster. It is replaced
  * atomically and under a lock, so concurrent commands never lose each other's pids.
  */
-import { linkSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { linkSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LograftError } from '../../base/errors.js';
+import { writeUsingReserve } from '../../config/write-using-reserve.js';
 import type { NodeId } from '../../base/units.js';
 import type { Address } from '../../client/address.js';
 import { identify, type ProcessId, stateOf } from '../../broker/node/processes.js';
@@ -205,7 +206,7 @@ function fromJson(json: ClusterJson): ClusterState {
 
 function writeAtomically(path: string, text: string): void {
   const temporary = `${path}.tmp`;
-  writeFileSync(temporary, text);
+  writeUsingReserve(temporary, text);
   renameSync(temporary, path);
 }
 
@@ -227,7 +228,7 @@ async function takeLock(path: string): Promise<void> {
 function tryLock(path: string): boolean {
   // Linking a temporary file ensures that the lock is never visible without its contents.
   const temporary = `${path}.${process.pid}`;
-  writeFileSync(temporary, JSON.stringify(identify(process.pid)));
+  writeUsingReserve(temporary, JSON.stringify(identify(process.pid)));
   try {
     linkSync(temporary, path);
     return true;

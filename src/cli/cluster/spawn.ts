@@ -3,9 +3,10 @@
  * gets its own session, so that Ctrl-C reaches only the supervisor.
  */
 import { type ChildProcess, spawn, type StdioOptions } from 'node:child_process';
-import { closeSync, fstatSync, mkdirSync, openSync, readSync } from 'node:fs';
-import { join } from 'node:path';
+import { closeSync, fstatSync, mkdirSync, openSync, readSync, statfsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { LograftError } from '../../base/errors.js';
+import { FULL_DISK_HINT } from '../../base/full-disk.js';
 import type { NodeId } from '../../base/units.js';
 import { nodeDirectory, resolvedConfigFile } from '../../config/node-config.js';
 import { SUPERVISOR_PID, SUPERVISOR_START } from '../../broker/node/supervision.js';
@@ -78,7 +79,20 @@ function supervisedEnvironment(supervisor: ProcessId | null): NodeJS.ProcessEnv 
 
 function exitReasonIn(logPath: string, from: number): string {
   const lastLines = readTail(logPath, from).trimEnd().split('\n').slice(-LOG_LINES_SHOWN);
-  return fatalErrorIn(logPath, from) ?? [...lastLines, `(see ${logPath})`].join('\n');
+  // On a full disk, the node cannot log its error.
+  const last = isDiskFull(dirname(logPath))
+    ? `cannot write ${logPath}: the disk is full\n  ${FULL_DISK_HINT}`
+    : `(see ${logPath})`;
+  return fatalErrorIn(logPath, from) ?? [...lastLines, last].join('\n');
+}
+
+function isDiskFull(directory: string): boolean {
+  try {
+    return statfsSync(directory).bavail === 0;
+  } catch {
+    // The caller is reporting the node's exit, which this error must not mask.
+    return false;
+  }
 }
 
 /** The error message with which a command ended its output, or null. */

@@ -3,6 +3,7 @@
  * or when its supervisor exits.
  */
 import { LograftError } from '../../base/errors.js';
+import { explainFullDisk } from '../../base/full-disk.js';
 import type { RunningBroker } from '../../broker/broker.js';
 import { containStrayErrors } from '../../broker/runtime/stray-errors.js';
 import { isLoopback } from '../../config/addresses.js';
@@ -33,7 +34,8 @@ export async function broker(output: Output, options: BrokerOptions): Promise<nu
   if (options.id === undefined) throw usage('broker: --id is required');
   const config = brokerConfig(await clusterConfig(output, options, options.id), options.id);
   const ending = shutdownRequested();
-  process.once('uncaughtException', exitOnFatalError);
+  const onFatalError = (error: Error) => exitOnFatalError(explainFullDisk(error, config.nodeDir));
+  process.once('uncaughtException', onFatalError);
   const { startBroker } = await import('../../broker/broker.js');
   const localCluster =
     options.resolved === undefined ? null : localClusterOf(config.cluster, output);
@@ -42,8 +44,8 @@ export async function broker(output: Output, options: BrokerOptions): Promise<nu
     ending.then(() => null),
   ]);
   if (running === null) return EXIT.done;
-  process.off('uncaughtException', exitOnFatalError);
-  containStrayErrors(running.reportError, exitOnFatalError);
+  process.off('uncaughtException', onFatalError);
+  containStrayErrors(running.reportError, onFatalError);
   serveStatus(running);
   await ending;
   await drain(running);

@@ -218,6 +218,9 @@ export const FEATURE_LEVEL_SELECTOR_FAILURES = 4;
 /** From this feature level on, a late unlock cannot release a RocketMQ client's newer lock. */
 export const FEATURE_LEVEL_FENCED_UNLOCKS = 4;
 
+/** From this feature level on, a node's directory has a reserve file. */
+export const FEATURE_LEVEL_START_RESERVE = 4;
+
 /** What each feature level allows that the one before it does not. */
 export const FEATURES: Readonly<Record<number, string>> = {
   1: 'everything of the first release',

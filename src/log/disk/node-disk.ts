@@ -96,7 +96,11 @@ export class NodeDisk extends WriteThrough implements ThreadedDisk {
     start: number,
     length: number,
   ): void {
-    this.hasStalled = writeAt(file.fd, position, bytes, start, length);
+    try {
+      this.hasStalled = writeAt(file.fd, position, bytes, start, length);
+    } catch (error) {
+      throw withPath(error, file);
+    }
   }
 
   writeLater(file: DiskFile, position: number, bytes: Uint8Array, done: WriteDone): void {
@@ -201,7 +205,11 @@ export class NodeDisk extends WriteThrough implements ThreadedDisk {
   }
 
   syncNow(file: DiskFile): void {
-    syncFile(file.fd);
+    try {
+      syncFile(file.fd);
+    } catch (error) {
+      throw withPath(error, file);
+    }
   }
 
   syncDirectory(path: string): void {
@@ -276,6 +284,11 @@ function freeInBackground(path: string, remove: () => void): void {
   } finally {
     if (fd !== null) close(fd, () => {});
   }
+}
+
+/** The addon knows only the descriptor. */
+function withPath(error: unknown, { path }: DiskFile): Error {
+  return Object.assign(error as Error, { path });
 }
 
 function tryOpen(path: string): number | null {

@@ -18,8 +18,8 @@ import { dataWalFileNames, readFileStart } from './data-wal-files.js';
 import { type BatchFrame, type FileReading, readDataWalFile } from './data-wal-reader.js';
 import { KIND_BATCH, KIND_TRUNCATE } from './data-wal-frame.js';
 import type { Disk, DiskFile } from '../../disk/disk.js';
-import { REPLICA_STATE, segmentPath } from '../../segment/names.js';
-import { applyOp, readCheckpoint } from '../../checkpoint/replica-state.js';
+import { REPLICA_STATE, segmentOffsets, segmentPath } from '../../segment/names.js';
+import { applyOp, newState, readCheckpoint } from '../../checkpoint/replica-state.js';
 import { recoverWal, type SequencedOp, type WalGroup, walPaths } from '../state/wal-recovery.js';
 import { BatchFault, BatchRules, validateBatch } from '../../../native/batch.js';
 
@@ -200,9 +200,11 @@ function firstKept(
   frames: readonly BatchFrame[],
 ): Offset {
   try {
+    const names = disk.list(folder);
     const checkpoint = readCheckpoint(disk, `${folder}/${REPLICA_STATE}`);
-    if (checkpoint === null) return 0;
-    const { state, segments } = checkpoint;
+    // A full disk may have prevented the first checkpoint. The WAL then has all operations.
+    if (checkpoint === null && (names.includes(REPLICA_STATE) || ops[0]?.sequence !== 1)) return 0;
+    const { state, segments } = checkpoint ?? { state: newState(), segments: [] };
     for (const { sequence, op } of ops) if (sequence > state.opSequence) applyOp(state, op);
     let kept = 0;
     const look = (base: Offset): void => {
@@ -214,6 +216,8 @@ function firstKept(
     for (const { baseOffset, segmentBase } of frames) {
       if (baseOffset >= state.start.offset) kept = Math.min(kept, segmentBase);
     }
+    // Recovery deletes every segment before a file that starts at or below the log start.
+    for (const baseOffset of segmentOffsets(names)) look(baseOffset);
     return kept;
   } catch {
     // Replay everything. The replica reports the error when it is opened.
