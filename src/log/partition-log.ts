@@ -36,6 +36,7 @@ import { LogReader, LogView } from './log-reader.js';
 import { LogScrub } from './scrub/log-scrub.js';
 import type {
   AppendHeader,
+  Boundary,
   LogExtent,
   LogRange,
   LogSlice,
@@ -44,6 +45,7 @@ import type {
   ReplicaOp,
   TimestampOffset,
 } from './log-types.js';
+import { HeadRemoval } from './segment/head-removal.js';
 import { RecentBatches } from './segment/recent-batches.js';
 import { recoverReplica } from './recovery/recovery.js';
 import { ReplicaFolder } from './checkpoint/replica-folder.js';
@@ -112,6 +114,7 @@ export class PartitionLog {
   readonly #group: PartitionKey;
   readonly #context: SegmentContext;
   readonly #wal: Wal;
+  readonly #batches: DataWal | undefined;
   readonly #coverage: DataWalCoverage;
   readonly #state: ReplicaState;
   readonly #segments: SegmentList;
@@ -144,6 +147,7 @@ export class PartitionLog {
     this.directory = directory;
     this.#group = { topicId, partition };
     this.#wal = wal;
+    this.#batches = batches;
     this.#config = options.config;
     const { onIndexRebuilt } = options;
     this.#context = { disk, clock, files, directory, topicId, onIndexRebuilt };
@@ -539,6 +543,15 @@ export class PartitionLog {
     return proposeLogStart(segments, this.#config, nowMs, highWatermark);
   }
 
+  /** Like {@link applyRetention} for retention.bytes alone, but by batch instead of by segment. */
+  applyRetentionBytes(highWatermark: Offset): Offset | null {
+    const { retentionBytes, indexIntervalBytes } = this.#config;
+    if (retentionBytes < 0) return null;
+    const find = () => this.#segments.offsetKeeping(retentionBytes, indexIntervalBytes);
+    const offset = Math.min(this.#health.read(find) ?? 0, highWatermark);
+    return offset > this.logStartOffset ? offset : null;
+  }
+
   /** The segments that moving the log start to `offset` would delete, as they are now. */
   segmentsBelow(offset: Offset): SegmentFile[] {
     const tail = offset > this.prefix.endOffset ? this.#readableTail() : [];
@@ -572,6 +585,70 @@ export class PartitionLog {
       if (!isInPrefix) this.prefix.replace(null);
       this.prefix.deleteObsolete();
     });
+  }
+
+  /** The bytes of the first segment before and after the log start, if it can be split there. */
+  deletedHead(): { readonly deletedBytes: number; readonly liveBytes: number } | null {
+    const from = this.#firstLiveBatch();
+    if (from === null) return null;
+    const { sizeBytes } = this.#segments.all[0] as Segment;
+    return { deletedBytes: from.filePosition, liveBytes: sizeBytes - from.filePosition };
+  }
+
+  /**
+   * Frees the {@link deletedHead}, in the background. Gives up if the log moves on, or if less than
+   * `freeBytesMin` would be left meanwhile. Only one call may be in progress.
+   */
+  removeDeletedHead(freeBytesMin: number, done: (error: Error | null) => void): void {
+    const from = this.#firstLiveBatch();
+    if (from === null) return done(null);
+    const segment = this.#segments.all[0] as Segment;
+    if (segment === this.#segments.active) this.rollSegment();
+    const { truncations } = segment;
+    const isCurrent = (): boolean =>
+      this.#maySplit &&
+      this.#segments.all[0] === segment &&
+      this.#segments.active !== segment &&
+      segment.truncations === truncations;
+    if (!isCurrent()) return done(this.failure);
+    const removal = new HeadRemoval({
+      home: this.#context,
+      segment,
+      from,
+      freeBytesMin,
+      isCurrent,
+      isClosed: () => this.#health.isClosed,
+      publish: (path) => this.#replaceFirstSegment(path, from),
+      done,
+    });
+    this.#syncTracker.syncSegments(this.#logEnd, (error) => {
+      if (error === null) removal.start();
+      else done(error);
+    });
+  }
+
+  /** A cleaning or a repair addresses the first segment by file position. */
+  get #maySplit(): boolean {
+    const { prefix, scrub, failure } = this;
+    return failure === null && prefix.current === null && !prefix.isCleaning && !scrub.finding;
+  }
+
+  #firstLiveBatch(): Boundary | null {
+    const first = this.#segments.all[0] as Segment;
+    const { offset } = this.#state.start;
+    if (offset <= first.baseOffset || offset >= first.nextOffset || !this.#maySplit) return null;
+    return this.#health.read(() => first.boundaryOf(offset, this.#config.indexIntervalBytes));
+  }
+
+  #replaceFirstSegment(copyPath: string, from: Boundary): void {
+    this.#health.changeOrFail('replace a segment of', () => {
+      // Recovery must know the log start, and replay must not restore truncated batches.
+      this.#wal.flushNow();
+      this.#batches?.commitNow();
+      this.#segments.replaceFirst(copyPath, from, this.#config.indexIntervalBytes);
+    });
+    this.#folder.change();
+    this.#folder.checkpoint();
   }
 
   /** Recovery ended: a leader that was elected without this replica has brought it up to date. */

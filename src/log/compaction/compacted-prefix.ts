@@ -56,6 +56,11 @@ export class CompactedPrefix {
     return this.#current;
   }
 
+  /** A cleaner may be reading the tail's files. */
+  get isCleaning(): boolean {
+    return this.#staged.some(({ kind }) => kind === 'cleaning');
+  }
+
   /** Where the tail starts; 0 without a prefix. */
   get endOffset(): Offset {
     return this.#current === null ? 0 : this.#o.state.start.offset;
@@ -176,7 +181,7 @@ export class CompactedPrefix {
     wal.flush((error) => {
       if (error !== null || health.isClosed) return;
       current?.deleteBelow(logStartOffset);
-      if (this.#staged.some(({ kind }) => kind === 'cleaning')) return;
+      if (this.isCleaning) return;
       // A reset may have moved the start back meanwhile.
       health.attempt('unlink in', () => tail.dropBelow(Math.min(start.offset, state.start.offset)));
     });

@@ -317,6 +317,9 @@ class Repair {
     const { disk, home, wal } = this.#o;
     // This process may have advanced the log start and closed the log before that was synced.
     if (this.#scanned.obsolete.length > 0) wal.flushNow();
+    // Likewise, the rename of a copy that replaces the first segment (head-removal.ts).
+    const { offset } = this.#state.start;
+    if (this.#scanned.obsolete.some((base) => base < offset)) disk.syncDirectory(home.directory);
     for (const base of this.#scanned.obsolete) {
       for (const suffix of ['log', 'index', 'timeindex']) {
         const path = segmentPath(home.directory, base, suffix);

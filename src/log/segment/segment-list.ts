@@ -7,6 +7,7 @@ import { fnv1a } from '../../base/hash.js';
 import type { MonotonicMs, Offset, WallMs } from '../../base/units.js';
 import { type DiskFile, parentOf } from '../disk/disk.js';
 import type { LogConfig } from '../log-config.js';
+import type { Boundary } from '../log-types.js';
 import { PARTITION_METADATA, segmentPath } from './names.js';
 import { spareFiles, Segment, type SegmentContext } from './segment.js';
 import type { SegmentSummary } from '../checkpoint/replica-state.js';
@@ -164,11 +165,48 @@ export class SegmentList {
 
   /** Unlinks sealed segments that lie wholly below `offset`. */
   dropBelow(offset: Offset): void {
+    while (this.all.length > 1 && (this.all[0] as Segment).nextOffset <= offset) this.#dropFirst();
+  }
+
+  #dropFirst(): void {
+    for (const path of this.#pathsOf(this.all.shift() as Segment)) this.#context.files.remove(path);
+    this.#folderChanges += 1;
     this.#cleanSegments = 0;
-    while (this.all.length > 1 && (this.all[0] as Segment).nextOffset <= offset) {
-      for (const path of this.#pathsOf(this.all.shift() as Segment))
-        this.#context.files.remove(path);
-      this.#folderChanges += 1;
+  }
+
+  /** The last batch boundary that at least `bytes` follow, or null if the log is shorter. */
+  offsetKeeping(bytes: number, indexIntervalBytes: number): Offset | null {
+    let leftBytes = bytes;
+    for (const segment of this.all.toReversed()) {
+      const { start, sizeBytes } = segment;
+      if (sizeBytes - leftBytes >= start.filePosition) {
+        return segment.boundaryBefore(sizeBytes - leftBytes, start, indexIntervalBytes).offset;
+      }
+      leftBytes -= sizeBytes - start.filePosition;
+    }
+    return null;
+  }
+
+  /**
+   * Replaces the first segment, which is sealed, with a synced copy of its batches from `from` on.
+   * Blocks. After an error the files may no longer match this list.
+   */
+  replaceFirst(copyPath: string, from: Boundary, indexIntervalBytes: number): void {
+    const { disk, directory } = this.#context;
+    const old = this.all[0] as Segment;
+    const copy = new Segment(this.#context, from.offset);
+    const sizeBytes = old.sizeBytes - from.filePosition;
+    copy.adopt({ ...summaryOf(old), sizeBytes }, old.nextOffset);
+    disk.rename(copyPath, copy.path);
+    disk.syncDirectory(directory);
+    this.all.splice(1, 0, copy);
+    this.#dropFirst();
+    try {
+      copy.rebuildIndexes(indexIntervalBytes);
+      copy.release();
+    } catch (error) {
+      // The first read builds the indexes again, and reports what is wrong.
+      if ((error as NodeJS.ErrnoException).code === undefined) throw error;
     }
   }
 

@@ -2,9 +2,11 @@
  * Schedules retention for the partitions that a shard leads: all of them every
  * `log.retention.check.interval.ms`, and an active one as soon as it is a segment over its size
  * limit, because a fast producer could fill the disk in between. While a node is low on disk space,
- * all of them are checked every few seconds. Runs on the shard thread.
+ * all of them are checked every few seconds, and retention.bytes also deletes parts of segments.
+ * Runs on the shard thread.
  */
-import type { MonotonicMs, NodeId } from '../../base/units.js';
+import { LograftError } from '../../base/errors.js';
+import type { MonotonicMs, NodeId, Offset } from '../../base/units.js';
 import type { PartitionLog } from '../../log/partition-log.js';
 import { ExpiryCheck, type ExpiryCheckOptions } from './expiry-check.js';
 import type { Partition } from '../partition.js';
@@ -50,7 +52,19 @@ export class RetentionScheduler {
     if (!replica.isServing || failure !== null) return;
     const offset = log.applyRetention(this.#options.clock.wallMs(), replica.highWatermark);
     if (offset !== null) this.#expiry.propose(partition, offset);
+    if (this.#lowDisks.size > 0) trimToSize(partition);
   }
+}
+
+function trimToSize({ log, replica }: Partition): void {
+  let offset: Offset | null = null;
+  try {
+    offset = log.applyRetentionBytes(replica.highWatermark);
+  } catch (error) {
+    // Readers and the scrubber report a segment that cannot be read.
+    if (!(error instanceof LograftError)) throw error;
+  }
+  if (offset !== null) replica.proposeLogStart(offset);
 }
 
 function isTooLarge({ config, sizeBytes }: PartitionLog): boolean {

@@ -24,6 +24,7 @@ import { appendRulesOf, minInSyncOf } from '../incoming-batch.js';
 import { PendingConfirmations } from './pending-confirmations.js';
 import { Partition } from '../partition.js';
 import { PartitionMeter } from '../partition-meter.js';
+import { SpaceReclaimer } from './space-reclaimer.js';
 import { LaggingTrims } from './lagging-trims.js';
 import { openLog } from './open-log.js';
 import { saveProducers } from '../producers/producer-recovery.js';
@@ -72,6 +73,7 @@ export class Shard {
   readonly #retention: RetentionScheduler;
   readonly #space: ShardSpace;
   readonly #laggingTrims: LaggingTrims;
+  readonly #reclaimer: SpaceReclaimer;
   #isDiskHung = false;
   #nextDiskCheckMs: MonotonicMs = 0;
   #nextCheckpointMs: MonotonicMs;
@@ -103,6 +105,7 @@ export class Shard {
     this.#verification = new VerificationContext(options.clock, options.verifyTransaction);
     this.#space = new ShardSpace(options);
     this.#laggingTrims = new LaggingTrims(options);
+    this.#reclaimer = new SpaceReclaimer(options);
     this.#retention = new RetentionScheduler(options, this.#space.lowDisks);
     this.compaction =
       options.compaction &&
@@ -425,7 +428,10 @@ export class Shard {
     if (!isDue && !hasChanged) return;
     this.#nextDiskCheckMs = nowMs + DISK_CHECK_MS;
     if (this.#space.isLow || this.#isDiskHung) this.#transferLeaderships();
-    if (this.#space.isLow) this.#laggingTrims.step(this.#awake);
+    if (this.#space.isLow) {
+      this.#laggingTrims.step(this.#awake);
+      this.#reclaimer.step(this.#partitions.values());
+    }
     this.#space.maybeWarnOfBlocked(nowMs, this.#awake);
     if (!hasChanged || this.#space.isLow) return;
     for (const { replica } of this.#partitions.values()) replica.onSpaceAvailable();

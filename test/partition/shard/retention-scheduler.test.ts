@@ -13,7 +13,12 @@ function partitionOf(retentionBytes: number, sizeBytes: number) {
   const asked: number[] = [];
   const partition = {
     failure: null,
-    log: { config: { retentionBytes, segmentBytes: 100 }, sizeBytes, applyRetention: () => 10 },
+    log: {
+      config: { retentionBytes, segmentBytes: 100 },
+      sizeBytes,
+      applyRetention: () => 10,
+      applyRetentionBytes: () => null,
+    },
     replica: {
       isServing: true,
       highWatermark: 20,
