@@ -10,6 +10,8 @@
  *     npm run integration [-- WORD …]   the same for *.integration.js
  *     npm run conformance [-- WORD …]   the same for *.conformance.js
  *
+ * With TEST_ECHO=1, the files' output is also shown as it comes, which suits the long runs.
+ *
  * Files that start real nodes or a browser mostly wait, the others mostly compute. So two lanes
  * take those first, never more than two of them run at once, and a third lane with the others keeps
  * two processors busy. Files that ask for the longest time limits come first: a long one that began

@@ -105,6 +105,7 @@ export class TestFile {
     });
     this.#child = child;
     const keep = (chunk: Buffer): void => {
+      if (process.env['TEST_ECHO'] === '1') process.stderr.write(chunk);
       this.#output = (this.#output + chunk.toString()).slice(-OUTPUT_BYTES_MAX);
     };
     child.stdout.on('data', keep);

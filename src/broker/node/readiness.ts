@@ -44,7 +44,7 @@ export class Readiness {
     return this.#isReady && this.#unopened.every((count) => count === 0);
   }
 
-  /** Whether the node has been without a quorum for a while. It stays ready for what still works. */
+  /** Whether the node has been without a quorum for a while. This does not change `isReady`. */
   get isIsolated(): boolean {
     return this.#clock.monotonicMs() - this.#isolatedAtMs > ISOLATED_MS;
   }
