@@ -65,7 +65,7 @@ const WORKLOADS = [
     'SEC-acl',
     'SEC-idle',
   ],
-  ...['W7', 'W7-10000', 'W7-restart', 'W8', 'W8-stop', 'W8-50', 'W2n', 'W5n'],
+  ...['W7', 'W7-10000', 'W7-restart', 'UI-0', 'UI-10000', 'W8', 'W8-stop', 'W8-50', 'W2n', 'W5n'],
 ];
 
 type Report = {
