@@ -1,4 +1,4 @@
-/** Every workload through 30 rounds of cluster-wide faults and restarts. time limit: 3000 s */
+/** Every workload through 30 rounds of cluster-wide faults and restarts. time limit: 2400 s */
 import { test } from 'uvu';
 import { testAllWorkloads } from './all-workloads.js';
 

@@ -56,6 +56,12 @@ test('D11: a scheduled message has one offset, and is not early', () => {
   assert.equal(found, []);
 });
 
+test('D11: only a message that was confirmed before its due time keeps its order', () => {
+  const rules: FlowRules = { ...QOS_2, id: 'D11' };
+  assert.is(check(rules, ['confirmed', 'confirmed'], inOrder(1, 0), 16), 'D11 out of order');
+  assert.is(check(rules, ['confirmed', 'confirmed'], inOrder(1, 0), 15), '');
+});
+
 test('D12: a transaction takes effect once and in full, or not at all', () => {
   assert.is(check(ATOMIC, ['confirmed', 'unknown', 'aborted'], WHOLE), '');
   assert.is(check(ATOMIC, ['unknown'], [...WHOLE, [0, null, 2]]), '');

@@ -113,7 +113,9 @@ export class Flow {
     for (const message of this.#messages.values()) {
       const faults = this.#faultsOf(message, isClockCorrect);
       const [position] = positionsOf(message, 0);
-      if (position !== undefined && message.confirmedMs < Infinity) {
+      // One that was due before it reached the broker is not scheduled, and may overtake others.
+      const orderedUntilMs = message.dueMs || Infinity;
+      if (position !== undefined && message.confirmedMs < orderedUntilMs) {
         if (this.#rules.isOrdered === true && position < previous) faults.push('out of order');
         previous = position;
       }
