@@ -178,7 +178,7 @@ export class Cluster {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    for (const node of this.#nodes) node.kill();
+    for (const node of this.#nodes) node.close();
     this.#clock.close();
     // Handles finish closing in a later event loop iteration.
     await nextTurn();

@@ -21,6 +21,7 @@ import { localShards } from './local-shards.js';
 import { MemoryDisk } from './memory-disk.js';
 import { guardHandler, NodeSockets } from './node-sockets.js';
 import type { PeerWires, WireEnd } from './peer-wires.js';
+import { holdPort } from './port-hold.js';
 
 export type TestNodeOptions = {
   readonly nodeId: NodeId;
@@ -48,6 +49,8 @@ export class TestNode {
   /** When the disk becomes idle. It runs one operation at a time. */
   #diskFreeMs = 0;
   #clientPorts: readonly ClientPort[];
+  /** Each frees a port that is held while the node is down. */
+  #portHolds: (() => void)[] = [];
   #incarnation: Incarnation | null = null;
   #isCleanStop = false;
 
@@ -98,6 +101,7 @@ export class TestNode {
 
   async start(config: BrokerConfig): Promise<void> {
     const { host, clock } = this.#o;
+    this.#freePorts();
     if (this.#clientPorts[0]?.isClosed) this.#clientPorts = bindAll(host, this.ports);
     const nodeClock = new NodeClock(clock, (error) => this.#onCrash(incarnation, error));
     const incarnation: Incarnation = { clock: nodeClock, releases: [], broker: null };
@@ -132,14 +136,28 @@ export class TestNode {
 
   /** Like `kill -9`: completed writes are kept, and pending operations never finish. */
   kill(): void {
-    const { wires, random } = this.#o;
-    for (const port of this.#clientPorts) port.close();
+    const { host, wires, random } = this.#o;
+    for (const port of this.#clientPorts) {
+      if (port.isClosed) continue;
+      port.close();
+      this.#portHolds.push(holdPort(host, port.port));
+    }
     this.#incarnation?.clock.stop();
     this.#incarnation?.broker?.dropMainClients();
     for (const release of this.#incarnation?.releases ?? []) release();
     this.#incarnation = null;
     wires.closeAll(this.nodeId);
     this.#disk.crash('all', random);
+  }
+
+  /** Kills the node for good. */
+  close(): void {
+    this.kill();
+    this.#freePorts();
+  }
+
+  #freePorts(): void {
+    for (const free of this.#portHolds.splice(0)) free();
   }
 
   #onCrash(incarnation: Incarnation, thrown: unknown): void {

@@ -1,7 +1,7 @@
 /** An in-process node never throws into the user's process, and leaves nothing behind in it. */
 import { once } from 'node:events';
 import { readdirSync } from 'node:fs';
-import { connect, type Socket } from 'node:net';
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import * as tls from 'node:tls';
 import { test } from 'uvu';
@@ -126,6 +126,25 @@ test('a kill closes a connection at any stage of its way to a shard', async () =
     for (let turn = 0; turn < turns; turn++) await nextTurn();
     cluster.kill(1);
     await awaitClosed(sockets);
+    await cluster.start(1);
+    await cluster.settle();
+  }
+});
+
+test('the ports of a node that is down refuse connections, and go to no other socket', async () => {
+  cluster = await startCluster({ nodes: 1 });
+  const listeners = ['kafka', 'http', 'amqp', 'nsq', 'openwire', 'mqtt', 'stomp', 'rocketmq'];
+  const ports = listeners.map((name) => parseAddress(cluster.brokersOf(name)[0] as string).port);
+  for (let round = 0; round < 2; round++) {
+    cluster.kill(1);
+    assert.is((await once(open('kafka'), 'error'))[0].code, 'ECONNREFUSED');
+    for (let i = 0; i < 2_000; i++) {
+      const server = createServer().listen(0, '127.0.0.1');
+      await once(server, 'listening');
+      const { port } = server.address() as AddressInfo;
+      server.close();
+      assert.not(ports.includes(port), `port ${port} was handed out`);
+    }
     await cluster.start(1);
     await cluster.settle();
   }
