@@ -86,10 +86,14 @@ export class GroupStateMachine implements KeyedStateMachine<Change> {
       now: context.now,
       wallMs: () => options.clock.wallMs(),
       store: (groupId, metadata, done) => {
-        const changes = [{ kind: 'group', groupId, value: encodeGroupValue(metadata) }] as const;
-        const { groupWriter } = this.ledger;
-        if (groupWriter.hasBacklog(groupId)) return groupWriter.write(groupId, changes, done);
-        context.write(changes, (error) => done?.(error === null ? null : groupErrorOf(error)));
+        const { ledger } = this;
+        const value = encodeGroupValue(metadata);
+        if (ledger.groupWriter.hasBacklog(groupId)) {
+          return ledger.groupWriter.write(groupId, [{ kind: 'group', groupId, value }], done);
+        }
+        ledger.writeGroupOnce(groupId, value, (error) => {
+          done?.(error === null ? null : groupErrorOf(error));
+        });
       },
       confirm: context.confirm,
       onUnused: (groupId) => this.dropIfUnused(groupId),

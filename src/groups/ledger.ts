@@ -85,6 +85,15 @@ export class Ledger {
     }
   }
 
+  /** Nothing repeats this write, so the previous record counts again if the log refuses it. */
+  writeGroupOnce(groupId: string, value: Buffer, done: (error: string | null) => void): void {
+    const previous = this.groupValue(groupId);
+    this.write([{ kind: 'group', groupId, value }], (error) => {
+      if (error !== null && this.groupValue(groupId) === value) this.#setGroup(groupId, previous);
+      done(error);
+    });
+  }
+
   /** Records a batch as in flight. Its offsets become visible to readers when it commits. */
   apply(changes: readonly Change[]): BatchDone {
     const removed: [groupId: string, value: Buffer][] = [];

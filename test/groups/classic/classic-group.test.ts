@@ -378,6 +378,20 @@ test('a member that comes while a generation is being written joins the next one
   assert.is(mustBe(a).members.length, 2);
 });
 
+test('a group record that the log refuses does not stay in the state that is snapshotted', () => {
+  const bench = new GroupBench();
+  const { ids } = bench.stable(3);
+  const snapshot = () => bench.coordinator.runtime.machine?.ledger.groupValue('readers');
+  const stored = snapshot();
+  assert.ok(stored);
+  bench.partition.refusal = 'STORAGE_FULL';
+  bench.leave([ids[2] as string, null]);
+  bench.partition.refusal = null;
+  assert.equal(snapshot(), stored);
+  bench.failover();
+  assert.equal(snapshot(), stored);
+});
+
 test('when the log refuses, the members are told and asked to join again', () => {
   const bench = new GroupBench();
   bench.partition.refusal = 'STORAGE_FULL';
